@@ -91,6 +91,7 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
   await t.test('a duration is set for all brokers, and removed again', async () => {
     const defaults = async () => (await describeConfigs(client, [{ type: 'broker', name: '' }]))[0]?.entries ?? [];
     await page.goto(`${url}#/brokers/1`);
+    await page.getByRole('searchbox', { name: 'Search configs', exact: true }).fill('log.retention.ms');
     await click('Change log.retention.ms');
     await dialog.getByRole('textbox').fill('3d');
     await dialog.getByLabel('Apply to').selectOption('cluster');

@@ -66,6 +66,7 @@ async function brokerSteps(context: TestContext, page: Page, cluster: TestCluste
     await row.waitFor();
     assert.equal(await page.getByRole('row').filter({ hasText: 'auto.create.topics.enable' }).count(), 0);
     await page.getByLabel(/^Non-default values only/).uncheck();
+    await page.getByRole('searchbox', { name: 'Search configs', exact: true }).fill('message.max.bytes');
     await page.getByRole('button', { name: 'Change message.max.bytes', exact: true }).click();
     await page.getByRole('button', { name: /^Remove this override/ }).click();
     await row.getByText('1048588').waitFor();

@@ -49,11 +49,80 @@ browserTest('a killed broker appears immediately in the health summary, partitio
     await page.getByRole('heading', { name: 'Degraded', exact: true }).waitFor();
     await page.getByRole('img', { name: /^Broker 2, offline: 0 leaders/ }).waitFor();
     const story = page.locator('.incidents .failover').first();
-    await story.getByText('17 ms until all affected partitions had a leader').waitFor();
+    await story.getByText('17 ms from detection until all affected partitions had a leader').waitFor();
     await story.getByText(/leaders moved from broker 2/).waitFor();
     server.revive(2);
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
     await story.getByText('all replicas are in sync again').waitFor();
+  });
+});
+
+browserTest('an incident is titled by the failed broker, whichever event came first', async () => {
+  await withPage({ topics: 9 }, async (page, { cluster }) => {
+    await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
+    const incident = { story: 1_000, brokerId: 2 };
+    cluster.addEvent('isr-shrunk', { ...incident, sinceMs: 30, text: 'ISR shrank for 4 partitions' });
+    cluster.addEvent('broker-fenced', { ...incident, sinceMs: 35, text: 'broker 2 is offline' });
+    cluster.addEvent('leaders-moved', { ...incident, sinceMs: 36, lastMs: 40, text: '2 leaders moved from broker 2' });
+    await page.getByText('2 leaders moved from broker 2, the last at +40 ms').waitFor();
+    await page.getByText('40 ms from the lost connection until all affected partitions had a leader').waitFor();
+    assert.equal(await page.locator('.failover h3 > span').innerText(), 'Broker 2 is offline');
+  });
+});
+
+browserTest('a long table is split into pages, and a search covers all of them', async () => {
+  await withPage({ topics: 3, route: 'access/users' }, async (page) => {
+    const users = Array.from({ length: 250 }, (_, i) => ({ name: `user-${i}`, mechanisms: ['SCRAM-SHA-512'] }));
+    await page.route('**/api/v1/users*', (request) => request.fulfill({ json: { users } }));
+    await page.reload();
+    await page.getByText('1–100 of 250 rows').waitFor();
+    for (let i = 0; i < 2; i++) await page.getByRole('button', { name: 'Next', exact: true }).click();
+    await page.getByText('user-249', { exact: true }).waitFor();
+    assert.equal(await page.locator('tbody tr').count(), 50);
+    await page.getByRole('searchbox').fill('user-1');
+    await page.getByText('1–100 of 111 rows').waitFor();
+  });
+});
+
+browserTest('commands in messages are shown as code, and other backticks are kept', async () => {
+  await withPage({ topics: 3, route: 'mirrors' }, async (page) => {
+    const show = async (mirrors: readonly object[]): Promise<void> => {
+      await page.route('**/api/v1/mirrors*', (request) => request.fulfill({ json: { mirrors, total: 0, items: [] } }));
+      await page.reload();
+    };
+    await show([]);
+    await page.getByText('There are no mirrors. Create one with jackdaw mirror create.', { exact: true }).waitFor();
+    const problems = ['group a`b`c is not copied; run `jackdaw mirror alter <b>old</b>`.'];
+    await show([{ name: 'old', source: 'kafka:9092', isPaused: false, topics: 0, problems }]);
+    const alert = page.getByRole('alert');
+    assert.equal(await alert.innerText(), 'old: group a`b`c is not copied; run jackdaw mirror alter <b>old</b>.');
+    assert.deepEqual(await alert.locator('code').allInnerTexts(), ['jackdaw mirror alter <b>old</b>']);
+  });
+});
+
+browserTest('the diff of a long schema opens with its changes in view, and unfolds to the whole schema', async () => {
+  await withPage({ topics: 3, route: 'schemas/orders-value' }, async (page) => {
+    const versionOf = (version: number, names: readonly string[]) => {
+      const text = JSON.stringify({ type: 'record', name: 'Order', fields: names.map((name) => ({ name, type: 'long' })) });
+      return { version, id: version, type: 'AVRO', text, references: [] };
+    };
+    const names = Array.from({ length: 60 }, (_, i) => `field${i}`);
+    const versions = [versionOf(2, [...names.with(30, 'renamed'), 'added']), versionOf(1, names)];
+    const json = { name: 'orders-value', compatibility: 'NONE', total: 2, versions };
+    await page.route('**/api/v1/subjects/orders-value*', (request) => request.fulfill({ json }));
+    await page.reload();
+    const schema = page.getByLabel('Schema', { exact: true });
+    const [frame, last] = [await schema.boundingBox(), await schema.getByText('"added"').boundingBox()];
+    assert.ok(frame !== null && last !== null && last.y + last.height <= frame.y + frame.height, JSON.stringify({ frame, last }));
+    const folds = schema.getByRole('button', { name: /\d+ unchanged lines/ });
+    const hidden = (await folds.allInnerTexts()).map((text) => Number(/\d+/.exec(text)?.[0]));
+    const shown = (await schema.locator('div').count()) - hidden.length;
+    await folds.first().click();
+    await schema.getByText('"field0"').waitFor();
+    assert.equal(
+      await schema.locator('div').count(),
+      hidden.reduce((sum, count) => sum + count, shown),
+    );
   });
 });
 

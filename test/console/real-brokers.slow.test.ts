@@ -56,6 +56,20 @@ test('the console of one broker manages a three-broker cluster', { skip: noBrows
     assert.deepEqual(await cluster.values('orders'), ['{"country":"DE","id":12345678901234567890}']);
   });
 
+  await context.test("a broker's page shows the latency of a few requests, and is only a few screens long", async () => {
+    await cluster.createTopic('clicks', { partitions: 3 });
+    await page.goto(page.url().replace(/#.*/, '#/brokers/1'));
+    await page.getByText(/^1–20 of \d+ rows$/).waitFor();
+    assert.ok((await page.evaluate(() => document.documentElement.scrollHeight)) < 4_000);
+    const latency = page.locator('.figures > div').filter({ hasText: /Produce, p99[\d.]+ m?s/ });
+    const records = [0, 1, 2].map((partition) => ({ partition, value: 'click' }));
+    await cluster.waitFor('the latency', async () => {
+      await cluster.produce('clicks', records);
+      await page.waitForTimeout(500);
+      return await latency.isVisible();
+    });
+  });
+
   await queueSteps(context, page, cluster);
   await schemaSteps(context, page, cluster);
   await groupSteps(context, page, cluster);
@@ -66,7 +80,7 @@ test('the console of one broker manages a three-broker cluster', { skip: noBrows
     await cluster.broker(2).kill();
     await page.getByRole('img', { name: /^Broker 2, (offline|fenced): 0 leaders/ }).waitFor();
     const story = page.locator('.incidents .failover').filter({ hasText: 'broker 2 is offline' });
-    await story.getByText(/\d m?s until all affected partitions had a leader/).waitFor();
+    await story.getByText(/\d m?s from the lost connection until all affected partitions had a leader/).waitFor();
     await story.getByText(/leaders? moved from broker 2/).waitFor();
     await page.getByRole('heading', { name: 'Degraded', exact: true }).waitFor();
     await cluster.broker(2).start();

@@ -8,6 +8,8 @@ export interface Incident {
   readonly at: number;
   /** Oldest first. */
   readonly events: readonly TimelineEvent[];
+  /** The event that names the incident. A broker's failure does, even if one of its effects arrived first. */
+  readonly main: TimelineEvent | undefined;
   /** True if the incident includes a failure, in which case its duration is shown. */
   readonly isFailover: boolean;
   /**
@@ -43,6 +45,7 @@ function incidentOf(id: number, events: readonly TimelineEvent[]): Incident {
     id,
     events,
     at: events[0]?.at ?? 0,
+    main: events.find(({ kind }) => kind === 'broker-fenced' || kind === 'broker-sidelined') ?? events[0],
     isFailover: events.some(({ kind }) => failures.has(kind)),
     leadersMs: leadersMsIn(events),
     restoredMs: events.findLast(({ kind }) => kind === 'isr-restored')?.sinceMs ?? null,

@@ -62,16 +62,18 @@ export function Timeline() {
 
 function IncidentCard({ incident }: { incident: Entry }) {
   const [isOpen, setIsOpen] = useState(false);
+  const { main, leadersMs } = incident;
   const [first] = incident.events;
-  if (first === undefined) return null;
+  if (first === undefined || main === undefined) return null;
+  const hasLostConnection = first.sinceMs > 0;
   // The fault began at an unknown time before the verdict, so a duration would understate the interruption.
   const isSidelining = incident.events.some(({ kind }) => kind === 'broker-sidelined');
   return (
     <article>
       <h3>
-        <i class={`dot ${tones[first.kind]}`} />
+        <i class={`dot ${tones[main.kind]}`} />
         {incident.title === undefined ? (
-          <span>{sentence(first.text)}</span>
+          <span>{sentence(main.text)}</span>
         ) : (
           <button type="button" class="link" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
             {sentence(incident.title)}
@@ -79,14 +81,15 @@ function IncidentCard({ incident }: { incident: Entry }) {
         )}
         <When at={incident.at} />
       </h3>
-      {incident.isFailover && !isSidelining && incident.leadersMs !== null && (
+      {incident.isFailover && !isSidelining && leadersMs !== null && leadersMs > 0 && (
         <p class="headline">
-          <strong>{duration(incident.leadersMs)}</strong> until all affected partitions had a leader
+          <strong>{duration(leadersMs)}</strong> from {hasLostConnection ? 'the lost connection' : 'detection'} until all affected
+          partitions had a leader
         </p>
       )}
       {incident.events.length > 1 && (incident.title === undefined || isOpen) && (
         <ol class="events">
-          {first.sinceMs > 0 && <LastContact />}
+          {hasLostConnection && <LostConnection />}
           {incident.events.map((event) => (
             <Event key={event.id} event={incident.title === undefined ? event : { ...event, sinceMs: event.at - first.at }} />
           ))}
@@ -97,15 +100,15 @@ function IncidentCard({ incident }: { incident: Entry }) {
 }
 
 /**
- * Marks the last contact with the broker. The incident is timed from there, because the controller detects a failure only after
- * a delay.
+ * Marks when the broker that recorded the incident lost its connection to the failed one. A killed process closes its connections
+ * at once, so this is the time of a crash. Two brokers are connected only if at least one of them is a voter.
  */
-function LastContact() {
+function LostConnection() {
   return (
     <li>
       <span class="since">0 ms</span>
       <i class="dot" />
-      <span class="quiet">last contact</span>
+      <span class="quiet">connection lost</span>
     </li>
   );
 }
@@ -115,7 +118,10 @@ function Event({ event }: { event: TimelineEvent }) {
     <li title={exactTime(event.at)}>
       <span class="since">{event.sinceMs === 0 ? '0 ms' : `+${duration(event.sinceMs)}`}</span>
       <i class={`dot ${tones[event.kind]}`} />
-      <span>{visibleLine(event.text)}</span>
+      <span>
+        {visibleLine(event.text)}
+        {event.kind === 'leaders-moved' && event.lastMs > event.sinceMs && `, the last at +${duration(event.lastMs)}`}
+      </span>
     </li>
   );
 }

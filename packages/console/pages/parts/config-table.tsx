@@ -7,7 +7,7 @@ import { useApi } from '../state/query.ts';
 import { Dialog, stayOpen, useAction } from './dialog.tsx';
 import { Field, Select } from './fields.tsx';
 import { Table, type Column } from './table.tsx';
-import { Badge, Problem } from './texts.tsx';
+import { Badge, Problem, Prose } from './texts.tsx';
 
 const sources: Readonly<Record<ConfigEntry['source'], string>> = {
   default: 'default',
@@ -27,6 +27,9 @@ const unprotected: ConfigEntry = {
   documentation: 'Whether brokers reject requests that would delete the topic or its records.',
   type: 'boolean',
 };
+
+/** A broker has hundreds of configs, and their descriptions make the rows tall. */
+const brokerConfigsPerPage = 20;
 
 export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayChange: boolean }) {
   const { data, error, reload } = useApi<{ entries: readonly ConfigEntry[] }>(path);
@@ -59,12 +62,14 @@ export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayC
         </label>
       </div>
       <Table
+        key={`${isChangedOnly} ${search}`}
         label="Configuration"
         columns={columnsFor(mayChange, setEdited)}
         rows={rows ?? null}
         keyOf={({ name }) => name}
         error={error}
         empty="No matching configs."
+        maxRows={path[0] === 'brokers' ? brokerConfigsPerPage : undefined}
       />
       {edited !== null && <EditDialog entry={edited} path={path} reload={reload} onClose={() => setEdited(null)} />}
     </>
@@ -207,7 +212,7 @@ function WarningDialog({ name, change, onClose }: { name: string; change: Unconf
     <Dialog title={`Change ${name}?`} action="Save anyway" isDangerous isReady={isAccepted} onConfirm={apply} onClose={onClose}>
       {warnings.map((warning) => (
         <p key={warning} class="note warn">
-          Warning: {warning}.
+          Warning: <Prose text={warning} />.
         </p>
       ))}
       {deletesRecords && (

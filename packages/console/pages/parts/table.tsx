@@ -1,6 +1,7 @@
-// The table component used by all pages, with right-aligned numbers, sortable columns and server-side paging. Old rows stay
+// The table component used by all pages, with right-aligned numbers, sortable columns and paging. Old rows stay
 // visible until new ones have loaded.
 import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
 import { count } from '../format.ts';
 import { changeQuery, route } from '../state/route.ts';
 import { Empty, Problem } from './texts.tsx';
@@ -22,15 +23,20 @@ export interface TableProps<Row> {
   readonly keyOf: (row: Row) => string | number;
   readonly error?: string | null;
   readonly empty?: ComponentChildren;
+  /** More rows than this are split into pages. To return to the first page, change the table's `key`. */
+  readonly maxRows?: number | undefined;
   readonly sort?: { readonly by: string; readonly isDescending: boolean; readonly onSort: (by: string) => void };
 }
 
 /** On a phone, a table with more columns shows each row as a block of labeled values. */
 const maxPhoneColumns = 3;
 
-export function Table<Row>({ label, columns, rows, keyOf, error = null, empty, sort }: TableProps<Row>) {
+export function Table<Row>({ label, columns, rows, keyOf, error = null, empty, sort, maxRows = 100 }: TableProps<Row>) {
+  const [page, setPage] = useState(0);
   if (rows === null) return error === null ? <Skeleton /> : <Problem text={error} />;
   if (rows.length === 0) return <Empty>{empty ?? 'Nothing here.'}</Empty>;
+  // A refresh may have removed the rows of the chosen page.
+  const offset = Math.min(page, Math.ceil(rows.length / maxRows) - 1) * maxRows;
   const major = columns.filter(({ isMinor }) => isMinor !== true);
   return (
     <>
@@ -45,7 +51,7 @@ export function Table<Row>({ label, columns, rows, keyOf, error = null, empty, s
             </tr>
           </thead>
           <tbody>
-            {rows.map((row) => (
+            {rows.slice(offset, offset + maxRows).map((row) => (
               <tr key={keyOf(row)}>
                 {columns.map((column) => (
                   <td key={column.id} class={`${classOf(column)}${column === major[0] ? ' lead' : ''}`} data-title={column.title}>
@@ -57,6 +63,9 @@ export function Table<Row>({ label, columns, rows, keyOf, error = null, empty, s
           </tbody>
         </table>
       </div>
+      {rows.length > maxRows && (
+        <Paging total={rows.length} offset={offset} noun="rows" length={maxRows} onOffset={(to) => setPage(to / maxRows)} />
+      )}
     </>
   );
 }
@@ -125,20 +134,31 @@ export function useListQuery(defaultSort: string, isDescendingFirst = false) {
   };
 }
 
-export function Paging({ total, offset, noun }: { total: number; offset: number; noun: string }) {
+interface PagingProps {
+  readonly total: number;
+  readonly offset: number;
+  readonly noun: string;
+  readonly length?: number;
+  /** By default, the offset is stored in the URL. */
+  readonly onOffset?: (offset: number) => void;
+}
+
+export function Paging({
+  total,
+  offset,
+  noun,
+  length = pageLength,
+  onOffset = (to) => changeQuery({ offset: to || null }),
+}: PagingProps) {
   if (total === 0) return null;
-  const last = Math.min(offset + pageLength, total);
+  const last = Math.min(offset + length, total);
   return (
     <nav class="paging" aria-label="Pages">
       <span role="status">{`${count(offset + 1)}–${count(last)} of ${count(total)} ${noun}`}</span>
-      <button
-        type="button"
-        disabled={offset === 0}
-        onClick={() => changeQuery({ offset: Math.max(0, offset - pageLength) || null })}
-      >
+      <button type="button" disabled={offset === 0} onClick={() => onOffset(Math.max(0, offset - length))}>
         Previous
       </button>
-      <button type="button" disabled={last >= total} onClick={() => changeQuery({ offset: offset + pageLength })}>
+      <button type="button" disabled={last >= total} onClick={() => onOffset(offset + length)}>
         Next
       </button>
     </nav>

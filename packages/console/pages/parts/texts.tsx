@@ -13,9 +13,18 @@ export function Badge({ tone, children }: { tone: Tone; children: ComponentChild
 export function Problem({ text }: { text: string }) {
   return (
     <p class="problem" role="alert">
-      {visibleLine(text)}
+      <Prose text={text} />
     </p>
   );
+}
+
+/** Matches a command or a config in backticks. Other backticks belong to a user's text. */
+const quotedCode = /(?<![^ (])`(jackdaw [^`]+|[a-z][\w.=,]*)`(?![^ .,;:)])/;
+
+/** Shows a broker's message. Messages are also printed on terminals, so they quote commands with backticks. */
+export function Prose({ text }: { text: string }) {
+  const parts = visibleLine(text).split(quotedCode);
+  return <span>{parts.map((part, i) => (i % 2 === 0 ? part : <code key={i}>{part}</code>))}</span>;
 }
 
 export function Empty({ children }: { children: ComponentChildren }) {

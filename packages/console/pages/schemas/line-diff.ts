@@ -23,6 +23,27 @@ export function lineDiff(before: string, after: string): readonly DiffLine[] {
   ];
 }
 
+/** The number of unchanged lines that are shown on each side of a change. */
+const contextLines = 5;
+
+/**
+ * Replaces each run of lines that are far from every change with its length. Short runs are kept, and so is a text without
+ * changes.
+ */
+export function foldUnchanged(lines: readonly DiffLine[]): readonly (DiffLine | number)[] {
+  const folded: (DiffLine | number)[][] = [];
+  let start = 0;
+  for (let end = 0; end <= lines.length; end++) {
+    if (lines[end]?.kind === 'same') continue;
+    const from = start === 0 ? 0 : start + contextLines;
+    const to = end === lines.length ? end : end - contextLines;
+    const isFolded = to - from > contextLines && to - from < lines.length;
+    folded.push(isFolded ? [...lines.slice(start, from), to - from, ...lines.slice(to, end + 1)] : lines.slice(start, end + 1));
+    start = end + 1;
+  }
+  return folded.flat();
+}
+
 function changed(old: readonly string[], now: readonly string[]): DiffLine[] {
   const width = now.length + 1;
   const isTooLong = (old.length + 1) * width > maxCells;

@@ -7,7 +7,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { Tabs } from '../parts/fields.tsx';
 import { ChangePassword } from '../parts/password-dialog.tsx';
 import { Table, type Column } from '../parts/table.tsx';
-import { Badge, Empty, Name } from '../parts/texts.tsx';
+import { Badge, Empty, Name, Prose } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { useApi } from '../state/query.ts';
 import { linkTo } from '../state/route.ts';
@@ -81,8 +81,13 @@ function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog
           </button>
         )}
       </div>
-      {data?.warning !== undefined && <p class="note warn">{visibleLine(data.warning)}.</p>}
+      {data?.warning !== undefined && (
+        <p class="note warn">
+          <Prose text={data.warning} />.
+        </p>
+      )}
       <Table
+        key={search}
         label={add}
         columns={mayAlter ? [...columns, remove] : columns}
         rows={rows}

@@ -4,7 +4,7 @@ import type { MirroredTopicRow, MirrorRow, Mirrors as MirrorsData } from '../../
 import { count, duration, plural, short, visibleLine } from '../format.ts';
 import { Dialog, useAction } from '../parts/dialog.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
-import { Badge, Name, Problem } from '../parts/texts.tsx';
+import { Badge, Name, Problem, Prose } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { useApi } from '../state/query.ts';
 import { linkTo } from '../state/route.ts';
@@ -51,12 +51,10 @@ export function Mirrors() {
         rows={data?.mirrors ?? null}
         keyOf={({ name }) => name}
         error={error}
-        empty="There are no mirrors. Create one with `jackdaw mirror create`."
+        empty={<Prose text="There are no mirrors. Create one with `jackdaw mirror create`." />}
       />
       {data?.mirrors.flatMap(({ name, problems }) =>
-        (problems ?? [])
-          .slice(0, shownProblems)
-          .map((problem) => <Problem key={name + problem} text={visibleLine(`${name}: ${problem}`)} />),
+        (problems ?? []).slice(0, shownProblems).map((problem) => <Problem key={name + problem} text={`${name}: ${problem}`} />),
       )}
       {hasMirrors && (
         <Table
@@ -199,7 +197,12 @@ function topicColumns(
       id: 'problem',
       title: 'Problem',
       isSortable: true,
-      cell: ({ problem }) => problem !== null && <span class="text-bad reason">{visibleLine(problem)}</span>,
+      cell: ({ problem }) =>
+        problem !== null && (
+          <span class="text-bad reason">
+            <Prose text={problem} />
+          </span>
+        ),
     },
     ...(onPromote === null
       ? []
@@ -224,7 +227,9 @@ function PromotionWarnings({ warnings, onDismiss }: { warnings: readonly string[
       The promotion has started, with {plural(warnings.length, 'warning')}:
       <ul>
         {warnings.map((warning) => (
-          <li key={warning}>{visibleLine(warning)}</li>
+          <li key={warning}>
+            <Prose text={warning} />
+          </li>
         ))}
       </ul>
       <button type="button" class="small" onClick={onDismiss}>

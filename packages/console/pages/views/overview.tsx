@@ -1,12 +1,13 @@
 // The Overview page: cluster health with reasons, brokers, the timeline and the partition map.
 import type { BrokerRow, HistoryPoint, Overview as OverviewData, Verdict } from '../../src/contract.ts';
-import { bytes, count, duration, plural, short, visibleLine } from '../format.ts';
+import { bytes, count, duration, plural, short } from '../format.ts';
 import { Attention } from '../overview/attention.tsx';
 import { PartitionMap } from '../overview/partition-map.tsx';
 import { Timeline } from '../overview/timeline.tsx';
 import { BrokerTable } from '../parts/broker-table.tsx';
 import { Chart } from '../parts/chart.tsx';
 import { Metric } from '../parts/metric.tsx';
+import { Prose } from '../parts/texts.tsx';
 import { historyPoints, lostSince, overview } from '../state/live.ts';
 import { linkTo } from '../state/route.ts';
 
@@ -64,7 +65,9 @@ function VerdictPanel({ data }: { data: OverviewData }) {
         ) : (
           <ul>
             {data.reasons.map((reason) => (
-              <li key={reason}>{visibleLine(reason)}</li>
+              <li key={reason}>
+                <Prose text={reason} />
+              </li>
             ))}
           </ul>
         )}
@@ -79,8 +82,16 @@ function VerdictPanel({ data }: { data: OverviewData }) {
         <span class="quiet"> · term {count(data.term)}</span>
       </p>
       {data.quorumRisk !== null && <p class="risk">At risk: {data.quorumRisk}. Add another voter.</p>}
-      {data.loneBrokerWarning !== undefined && <p class="risk">{data.loneBrokerWarning}.</p>}
-      {data.volumeWarning !== undefined && <p class="risk">Warning: {data.volumeWarning}.</p>}
+      {data.loneBrokerWarning !== undefined && (
+        <p class="risk">
+          <Prose text={data.loneBrokerWarning} />.
+        </p>
+      )}
+      {data.volumeWarning !== undefined && (
+        <p class="risk">
+          Warning: <Prose text={data.volumeWarning} />.
+        </p>
+      )}
     </section>
   );
 }
@@ -133,7 +144,7 @@ function Graphs({ points }: { points: readonly HistoryPoint[] }) {
   return (
     <div class="graphs">
       <Chart title="Traffic" lines={traffic} format={rate} points={points} empty="No data yet." />
-      <Chart title="Latency, p99" lines={latency} format={duration} points={points} empty="Requires 20+ requests/s." />
+      <Chart title="Latency, p99" lines={latency} format={duration} points={points} empty="No produces or fetches." />
     </div>
   );
 }

@@ -5,7 +5,7 @@ import { count, duration, plural, visibleLine } from '../format.ts';
 import { DeleteDialog, Dialog, useAction } from '../parts/dialog.tsx';
 import { Field } from '../parts/fields.tsx';
 import { Metric } from '../parts/metric.tsx';
-import { Name, Problem } from '../parts/texts.tsx';
+import { Name, Problem, Prose } from '../parts/texts.tsx';
 import { call, shownTopic } from '../state/api.ts';
 import { useApi } from '../state/query.ts';
 import { go, linkTo, route } from '../state/route.ts';
@@ -115,7 +115,7 @@ function Counts({ queue }: { queue: QueueDetail }) {
       {isUnattended && <p class="note warn">This queue has no workers. Its jobs wait until you start one.</p>}
       {queue.unknown.map(({ counts, reason }) => (
         <p key={counts[0]} class="note warn">
-          Unknown ({counts.join(', ')}): {visibleLine(reason)}
+          Unknown ({counts.join(', ')}): <Prose text={reason} />
         </p>
       ))}
     </>

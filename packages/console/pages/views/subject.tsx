@@ -7,7 +7,7 @@ import { useAction } from '../parts/dialog.tsx';
 import { Select } from '../parts/fields.tsx';
 import { Badge, Copy, Name, Problem } from '../parts/texts.tsx';
 import { indentedJson } from '../json-text.ts';
-import { lineDiff } from '../schemas/line-diff.ts';
+import { foldUnchanged, lineDiff } from '../schemas/line-diff.ts';
 import { call } from '../state/api.ts';
 import { useApi } from '../state/query.ts';
 import { changeQuery, linkTo, route } from '../state/route.ts';
@@ -90,7 +90,7 @@ function Versions({ versions }: { versions: readonly Version[] }) {
         <span class="quiet">schema id {shown.id}</span>
         <Copy text={shown.text} label="the schema" />
       </div>
-      <Text before={base?.text} after={shown.text} />
+      <Text key={`${shown.version} ${base?.version}`} before={base?.text} after={shown.text} />
       {shown.references.length > 0 && (
         <>
           <h2>References</h2>
@@ -112,18 +112,27 @@ function Versions({ versions }: { versions: readonly Version[] }) {
 
 const marks = { same: ' ', added: '+', removed: '-' } as const;
 
-/** Shows a schema, marking the lines added and removed since the compared version. */
+/** Shows a schema, marking the lines added and removed since the compared version. Long unchanged parts are folded. */
 function Text({ before, after }: { before: string | undefined; after: string }) {
+  const [isWhole, setIsWhole] = useState(false);
   const text = indentedJson(after);
   const lines = lineDiff(before === undefined ? text : indentedJson(before), text);
   return (
     <pre class="content schema" aria-label="Schema">
-      {lines.map(({ kind, text: line }, index) => (
-        <div key={index} class={kind}>
-          {before !== undefined && `${marks[kind]} `}
-          {visible(line)}
-        </div>
-      ))}
+      {(isWhole ? lines : foldUnchanged(lines)).map((line, index) =>
+        typeof line === 'number' ? (
+          <div key={index}>
+            <button type="button" class="link" title="Show the whole schema" onClick={() => setIsWhole(true)}>
+              … {plural(line, 'unchanged line')}
+            </button>
+          </div>
+        ) : (
+          <div key={index} class={line.kind}>
+            {before !== undefined && `${marks[line.kind]} `}
+            {visible(line.text)}
+          </div>
+        ),
+      )}
     </pre>
   );
 }
