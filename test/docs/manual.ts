@@ -13,7 +13,15 @@ export interface Page {
   readonly text: string;
 }
 
-const besides = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'SECURITY.md', 'test/faults/README.md'];
+const besides = [
+  'README.md',
+  'ARCHITECTURE.md',
+  'CONTRIBUTING.md',
+  'CHANGELOG.md',
+  'SECURITY.md',
+  'examples/README.md',
+  'test/faults/README.md',
+];
 const inDocs = readdirSync(`${root}docs`, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md'));
 
 /** All pages that are reachable from the README. */
