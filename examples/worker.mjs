@@ -28,7 +28,7 @@ const queue = new Queue('example.mail', { brokers });
 await queue.create({ attempts: 3, backoff: '1s' });
 await queue.add({ to: 'ann@example.com' });
 await queue.add({ to: 'busy@example.com' });
-await queue.add({ to: 'nobody' });
+await queue.add({ to: 'no-at-sign' });
 await queue.add({ to: 'later@example.com' }, { delay: '5s' });
 await queue.close();
 

@@ -62,6 +62,6 @@ test('the worker finishes its jobs despite a killed broker, and stops cleanly', 
   await cluster.broker(await cluster.waitForLeader('example.mail', 0)).kill();
   await worker.whenReady(() => ['ann', 'later'].every((name) => worker.stdout.includes(`sent mail to ${name}@`)));
   await cluster.waitForQueue('example.mail');
-  assert.deepEqual([...new Set(await cluster.values('dlq.example.mail'))], ['{"to":"nobody"}']);
+  assert.deepEqual([...new Set(await cluster.values('dlq.example.mail'))], ['{"to":"no-at-sign"}']);
   assert.equal((await worker.stop('SIGTERM', timeoutMs)).code, 0, worker.output);
 });
