@@ -11,6 +11,7 @@ import { MissingProgramError } from '../peer/missing-program.ts';
 import { connectHeading } from './connect.ts';
 import { followDebezium } from './debezium.ts';
 import { followIceberg } from './iceberg.ts';
+import { followOpenTofu } from './opentofu.ts';
 import { followPrometheus } from './prometheus.ts';
 import { followRsyslog } from './rsyslog.ts';
 import { headings, Section } from './section.ts';
@@ -26,6 +27,7 @@ const recipes = new Map<string, Recipe>([
   ['A topic into Iceberg', followIceberg],
   ['Logs with rsyslog', followRsyslog],
   ['Metrics in Prometheus', followPrometheus],
+  ['Topics and ACLs from Git with OpenTofu', followOpenTofu],
 ]);
 assert.deepEqual(headings, [connectHeading, ...recipes.keys()], 'every section of the page needs a test');
 
