@@ -66,7 +66,8 @@ try {
   await everyGroup('starts', async (group) => hasRead(group, 0) && (await hasBothMembers(group.id)));
   const trickle = new AbortController();
   const trickling = trickleUntil(trickle.signal);
-  for (const [range, kill] of resets) await reset(range * rangeSize, kill);
+  // With `--only platformatic`, there is no group that may be reset.
+  if (groups.length > 0) for (const [range, kill] of resets) await reset(range * rangeSize, kill);
   if (commands.has(refusedId)) await expectRefusal();
   trickle.abort();
   await trickling;
