@@ -5,7 +5,7 @@
 
 export interface Platformatic {
   readonly Admin: new (options: Connection) => Admin;
-  readonly Producer: new (options: Connection & ProduceOptions & { readonly serializers: unknown }) => Producer;
+  readonly Producer: new (options: Connection & ProducerOptions) => Producer;
   readonly Consumer: new (options: Connection & ConsumerOptions) => Consumer;
   readonly ConfigResourceTypes: { readonly TOPIC: number };
   readonly IncrementalAlterConfigOperationTypes: { readonly SET: number };
@@ -32,6 +32,13 @@ export interface ProduceOptions {
   readonly autocreateTopics?: boolean;
 }
 
+interface ProducerOptions extends ProduceOptions {
+  readonly serializers: unknown;
+  readonly transactionalId?: string;
+  readonly producerId?: bigint;
+  readonly producerEpoch?: number;
+}
+
 export interface MessageToProduce {
   readonly topic: string;
   readonly partition?: number;
@@ -43,7 +50,17 @@ export interface MessageToProduce {
 
 export interface Producer {
   send(options: ProduceOptions & { readonly messages: readonly MessageToProduce[] }): Promise<unknown>;
+  beginTransaction(): Promise<Transaction>;
   close(): Promise<void>;
+}
+
+export interface Transaction {
+  send: Producer['send'];
+  addConsumer(consumer: Consumer): Promise<void>;
+  /** Commits the offset after this record. */
+  addOffset(message: Message): Promise<void>;
+  commit(): Promise<void>;
+  abort(): Promise<void>;
 }
 
 interface ConsumerOptions {

@@ -157,6 +157,9 @@ const settings = `## Settings to change
   \`send\` goes to several brokers and has to be retried, kafkajs skips the brokers that have already responded, even if the
   failed partition has since moved to one of them. It then reports success, although that partition's records were never
   written.
+- With @platformatic/kafka, pass \`producerId: -1n\` and \`producerEpoch: -1\` to a transactional producer. Otherwise it fails
+  with \`PRODUCER_FENCED\` when your program restarts with the same transactional id, as it does with Apache Kafka.
+  Use version 2.15 to read transactions, because 1.35 can deliver aborted records even with \`read_committed\`.
 - With sarama, set \`Config.Version\` to \`V0_11_0_0\` or later.
 - With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason
   [below](#transactions-with-librdkafka).

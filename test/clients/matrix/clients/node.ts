@@ -1,6 +1,6 @@
-/** The JavaScript clients in the matrix. They run on the current Node.js. */
+/** The JavaScript clients in the matrix. They run on the current Node.js, unless they need a newer one. */
 import { createRequire } from 'node:module';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cached } from '../cache.ts';
 import { failsWithKafkaToo, type Client, type Command } from '../client.ts';
@@ -24,7 +24,11 @@ export const platformatic: Client = {
   name: 'platformatic',
   title: 'Node.js: @platformatic/kafka',
   features: plainFeatures,
-  install: (version) => installPackages(`@platformatic/kafka@${version}`, '../drivers/platformatic.js'),
+  install: async (version) => {
+    const command = await installPackages(`@platformatic/kafka@${version}`, '../drivers/platformatic.js');
+    // Version 2 does not support Node.js 20.
+    return version.startsWith('1.') ? command : withNodeAtLeast(24, command);
+  },
   versions: [
     {
       version: '1.11.0',
@@ -32,7 +36,8 @@ export const platformatic: Client = {
       lacks: { gzip: failsWithKafkaToo, snappy: failsWithKafkaToo, lz4: failsWithKafkaToo, groups: failsWithKafkaToo },
     },
     { version: '1.20.0', year: 2025, lacks: { groups: failsWithKafkaToo } },
-    { version: '1.35.0', year: 2026, isInSlice: true },
+    { version: '1.35.0', year: 2026, isInSlice: true, lacks: { transactions: failsWithKafkaToo } },
+    { version: '2.15.0', year: 2026, isInSlice: true },
   ],
 };
 
@@ -86,6 +91,14 @@ async function installPackages(packageSpec: string, driver: string, options?: In
   const directory = await installIntoCache(packageSpec, options);
   const program = fileURLToPath(new URL(driver, import.meta.url));
   return { file: process.execPath, args: [program], cwd: directory, runtime: `Node.js ${process.versions.node.split('.')[0]}` };
+}
+
+/** Runs the command with that major version of Node.js from the npm registry, if the current one is older. */
+async function withNodeAtLeast(major: number, command: Command): Promise<Command> {
+  if (Number.parseInt(process.versions.node, 10) >= major) return command;
+  const name = `node-${process.platform}-${process.arch}`;
+  const directory = await installIntoCache(`${name}@${major}`);
+  return { ...command, file: join(directory, 'node_modules', name, 'bin/node'), runtime: `Node.js ${major}` };
 }
 
 function installIntoCache(packageSpec: string, { extras = [], env = [] }: InstallOptions = {}): Promise<string> {

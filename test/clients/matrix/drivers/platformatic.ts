@@ -1,11 +1,13 @@
 /** The matrix driver for @platformatic/kafka. */
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, fail, ok, rejects } from 'node:assert/strict';
 import type {
   Consumer as TextConsumer,
   Message,
   MessageToProduce,
   Platformatic,
   ProduceOptions,
+  Producer as TextProducer,
+  Transaction,
 } from '../../platformatic-api.ts';
 import { AbsentError, bootstrap, requireClient, tryFeatures, until } from './driver-support.ts';
 
@@ -23,6 +25,7 @@ await tryFeatures({
   lz4: (topic) => roundTrip(topic, { compression: 'lz4' }),
   zstd: (topic) => roundTrip(topic, { compression: 'zstd' }),
   idempotence: (topic) => roundTrip(topic, { idempotent: true }),
+  transactions,
   headers,
   groups,
   times,
@@ -42,6 +45,42 @@ async function roundTrip(topic: string, options: ProduceOptions): Promise<void> 
     options,
   );
   deepEqual((await readAll(topic, values.length)).map(({ value }) => value).toSorted(), values.toSorted());
+}
+
+async function transactions(topic: string): Promise<void> {
+  // By default, a new producer claims the producer id 0, so Apache Kafka also fences it if its transactional id has been used.
+  const identity = { transactionalId: topic, producerId: -1n, producerEpoch: -1 };
+  const options = { ...connection, ...identity, serializers: stringSerializers, idempotent: true };
+  const [older, newer] = [new Producer(options), new Producer(options)];
+  if (older.beginTransaction === undefined) throw new AbsentError();
+  // This library commits only the offsets of records that a member of the group has read.
+  const source = `${topic}-source`;
+  for (const name of [topic, source]) await create(name, 1);
+  await produce(['aborted', 'committed', 'fenced', 'newer'].map((value) => ({ topic: source, value })));
+  const consumer = newConsumer(topic);
+  const inputs = await read(consumer, source, 4);
+  const begin = async (producer: TextProducer, value: string): Promise<Transaction> => {
+    const transaction = await producer.beginTransaction();
+    await transaction.send({ messages: [{ topic, value }] });
+    await transaction.addConsumer(consumer);
+    await transaction.addOffset(inputs.find((input) => input.value === value) ?? fail(`${value} was not read`));
+    return transaction;
+  };
+  await (await begin(older, 'aborted')).abort();
+  await (await begin(older, 'committed')).commit();
+  const fenced = await begin(older, 'fenced');
+  const last = await begin(newer, 'newer');
+  await rejects(fenced.commit(), 'the older producer is fenced');
+  await last.commit();
+  deepEqual(
+    (await readAll(topic, 2)).map(({ value }) => value),
+    ['committed', 'newer'],
+  );
+  await until('the offset of the last commit', async () => {
+    const offsets = await consumer.listCommittedOffsets({ topics: [{ topic: source, partitions: [0] }] });
+    return offsets.get(source)?.[0] === 4n;
+  });
+  await Promise.all([closed(consumer), older.close(), newer.close()]);
 }
 
 async function headers(topic: string): Promise<void> {
@@ -174,10 +213,15 @@ function closed(consumer: TextConsumer): Promise<void> {
 
 async function readAll(topic: string, count: number): Promise<Message[]> {
   const consumer = newConsumer(`${topic}-reader`);
-  const read: Message[] = [];
-  const stream = await consumer.consume({ topics: [topic], mode: MessagesStreamModes.EARLIEST, autocommit: false });
-  stream.on('data', (message: Message) => read.push(message));
-  await until(`${count} records`, () => read.length >= count);
+  const messages = await read(consumer, topic, count);
   await closed(consumer);
-  return read;
+  return messages;
+}
+
+async function read(consumer: TextConsumer, topic: string, count: number): Promise<Message[]> {
+  const messages: Message[] = [];
+  const stream = await consumer.consume({ topics: [topic], mode: MessagesStreamModes.EARLIEST, autocommit: false });
+  stream.on('data', (message: Message) => messages.push(message));
+  await until(`${count} records`, () => messages.length >= count);
+  return messages;
 }
