@@ -23,23 +23,17 @@ COPY tsconfig.base.json tsconfig.node.json LICENSE ./
 COPY packages packages
 COPY protos protos
 COPY deploy/healthcheck.mjs deploy/
-COPY scripts/bundle.mjs scripts/bundle-queue.mjs scripts/code-cache.mjs scripts/licenses.mjs \
-  scripts/link-packages.mjs scripts/pages.mjs scripts/sbom.mjs scripts/
+COPY scripts scripts
 # The image runs the same files as the npm package: the bundle, its bytecode cache (docs/decisions/0010-one-file-to-start.md) and
 # LevelDB. The cache is created by briefly running a broker with the image's Node.js version.
-RUN npx tsc -b packages/cli packages/queue packages/testing \
-  && node scripts/pages.mjs \
-  && node scripts/bundle.mjs \
+RUN node scripts/bundle.mjs \
   && mkdir /package \
   && tar -xzf "$(npm pack --silent --ignore-scripts)" -C /package --strip-components 1 \
   && node scripts/sbom.mjs > /package/sbom.json \
+  && node scripts/bundle-healthcheck.mjs > /package/healthcheck.mjs \
   && cd /package/packages/cli/dist/prebuilds \
   && find . -mindepth 1 -maxdepth 1 ! -name "linux-$(node -p process.arch)" -exec rm -r {} + \
   && cp "$(command -v node)" /node
-# The health check runs every few seconds, so it gets a small bundle that contains only the config loader.
-RUN npx esbuild deploy/healthcheck.mjs --bundle --minify --legal-comments=none --platform=node --format=esm \
-  --banner:js="import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" \
-  --outfile=/package/healthcheck.mjs
 
 # The two dependencies that are not bundled.
 FROM node:${NODE_MAJOR}-bookworm-slim AS dependencies

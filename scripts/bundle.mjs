@@ -1,58 +1,64 @@
 // Bundles the CLI, the test cluster and all their imports into one file, packages/cli/dist/jackdaw.cjs, with a V8 code cache
 // next to it. A process that loads one precompiled file starts in a third of the time of one that resolves seven hundred
-// modules (docs/decisions/0010-one-file-to-start.md). Runs after tsc, and does nothing if the bundle is newer than tsc's
-// output.
+// modules (docs/decisions/0010-one-file-to-start.md).
+//
+// This script also builds everything else that is shipped. It works straight from the sources, checks no types, and skips the
+// parts that are fresh. With --without-cli, it builds only the bundles that the separate modules need.
 //
 // Modules that load native code are left out. `import.meta.url` and `__dirname` are rewritten to each module's original
 // location, so that it still finds the files next to it.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { build, transform } from 'esbuild';
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { build } from 'esbuild';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { bundle, codeCache, idLength, isBundleFresh } from '../packages/cli/bin/bundle.js';
-import { removeFile } from '../packages/log/dist/src/system-files.js';
+import { bundle, idLength } from '../packages/cli/bin/bundle.js';
+import { compiledPath } from '../packages/cli/bin/freshness.js';
 import { bundleQueue } from './bundle-queue.mjs';
+import { writeDeclarations } from './declarations.mjs';
+import { configFiles, fromSources, textOf } from './from-sources.mjs';
 import { licensesOf } from './licenses.mjs';
-import { linkPackages } from './link-packages.mjs';
+import { projectFiles, root } from './project-files.mjs';
+import { runNode } from './run-node.mjs';
+import { buildPart, lockBuild, stamped, write, writeStamp } from './stamps.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+/** @typedef {import('./stamps.mjs').Built} Built */
+
 /** The bundle's entry module. The testing package is evaluated lazily, like the CLI's own commands. */
-const entry = `export { main } from './packages/cli/dist/src/main.js';
-export const testing = () => require('./packages/testing/dist/src/installed.js');`;
-/** The broker's worker threads, as a map from each output file to its entry point. */
-const threads = new Map([
-  ['packages/broker/dist/scan-thread.cjs', 'packages/broker/dist/src/web/console/scan-thread-main.js'],
-  ['packages/broker/dist/schema-thread.cjs', 'packages/broker/dist/src/features/registry/schema-thread-main.js'],
-  ['packages/broker/dist/data-thread.cjs', 'packages/broker/dist/src/web/api-port/data-thread-main.js'],
-  ['packages/broker/dist/validation-thread.cjs', 'packages/broker/dist/src/runtime/platform/validation-thread-main.js'],
-  ['packages/broker/dist/telemetry-thread.cjs', 'packages/broker/dist/src/features/telemetry/telemetry-thread-main.js'],
-  ['packages/broker/dist/task-process.cjs', 'packages/cli/dist/src/task-process-main.js'],
-]);
-const licenses = fileURLToPath(new URL('../packages/cli/dist/licenses.txt', import.meta.url));
-const prebuilds = fileURLToPath(new URL('../packages/cli/dist/prebuilds', import.meta.url));
-/** The list of the console's source files (scripts/pages.mjs). The console is installed with the bundle. */
-const pagesInputs = fileURLToPath(new URL('../packages/console/dist/pages-inputs.json', import.meta.url));
-const cacheMaker = fileURLToPath(new URL('code-cache.mjs', import.meta.url));
+const entry = `export { main } from './packages/cli/src/main.ts';
+export const testing = () => require('./packages/testing/src/installed.ts');
+export const systemFiles = () => require('./packages/log/src/system-files.ts');`;
+/** The entry points of the broker's worker threads, keyed by the name of their output file in packages/broker/dist. */
+const threads = {
+  'scan-thread': 'packages/broker/src/web/console/scan-thread-main.ts',
+  'schema-thread': 'packages/broker/src/features/registry/schema-thread-main.ts',
+  'data-thread': 'packages/broker/src/web/api-port/data-thread-main.ts',
+  'validation-thread': 'packages/broker/src/runtime/platform/validation-thread-main.ts',
+  'telemetry-thread': 'packages/broker/src/features/telemetry/telemetry-thread-main.ts',
+  'task-process': 'packages/cli/src/task-process-main.ts',
+};
+/** A change to one of these makes every part stale. */
+const buildFiles = [...configFiles, ...projectFiles('scripts/').filter((path) => path.endsWith('.mjs'))];
 
 /**
- * An esbuild plugin that makes each module see its original location, relative to `outfile`.
- * @param {string} outfile
+ * An esbuild plugin that makes each module see its original location, relative to `directory`. For Jackdaw's own sources, that
+ * is the location of the compiled module, which need not exist.
+ * @param {string} directory
  * @returns {import('esbuild').Plugin}
  */
-const ownPlace = (outfile) => ({
+const ownPlace = (directory) => ({
   name: 'own place',
   setup(builder) {
-    builder.onLoad({ filter: /\.[cm]?js$/, namespace: 'file' }, ({ path }) => {
+    builder.onLoad({ filter: /\.([cm]?js|ts)$/, namespace: 'file' }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
       if (!/\bimport\.meta\.url\b|\b__dirname\b|\b__filename\b/.test(source)) return undefined;
-      const at = JSON.stringify(relative(dirname(outfile), path));
+      const isOwn = path.endsWith('.ts');
+      const at = JSON.stringify(relative(directory, isOwn ? root + compiledPath(projectPath(path)) : path));
       // In an ES module, `__dirname` can only be a local variable, so leave it alone.
       const contents = source.includes('import.meta')
         ? source.replaceAll(/\bimport\.meta\.url\b/g, `__urlOf(${at})`)
         : source.replaceAll(/\b__dirname\b/g, `__directoryOf(${at})`).replaceAll(/\b__filename\b/g, `__fileOf(${at})`);
-      return { contents, loader: 'js' };
+      return { contents, loader: isOwn ? 'ts' : 'js' };
     });
   },
 });
@@ -166,75 +172,91 @@ const __fileOf = (path) => __pathOf.join(__oneFile, '..', path);
 const __urlOf = (path) => __urls.pathToFileURL(__fileOf(path)).href;
 const __directoryOf = (path) => __pathOf.dirname(__fileOf(path));`;
 
-/** Builds the bundle, and returns its code and its input files. */
-async function bundled() {
+/** @param {string} path */
+function projectPath(path) {
+  return relative(root, path).replaceAll('\\', '/');
+}
+
+/**
+ * Builds the CLI's bundle, and then its code cache.
+ * @param {Promise<unknown>} otherParts The broker that warms the cache needs them.
+ * @returns {Promise<Built>}
+ */
+async function bundleCli(otherParts) {
   const { outputFiles, metafile } = await build({
+    ...fromSources,
     stdin: { contents: entry, resolveDir: root },
     outfile: bundle,
-    write: false,
-    bundle: true,
-    platform: 'node',
-    format: 'cjs',
-    target: 'node20',
-    plugins: [ownPlace(bundle), lateStringWidth, noReflection, asciiCel, nativeLevel],
+    plugins: [ownPlace(dirname(bundle)), lateStringWidth, noReflection, asciiCel, nativeLevel],
     banner: { js: prologue },
     legalComments: 'inline',
-    logLevel: 'warning',
-    metafile: true,
-    absWorkingDir: root,
   });
+  write(bundle, wrapped(asciiOf(textOf(outputFiles))));
+  const prebuilds = projectFiles('node_modules/classic-level/prebuilds/').map((from) => {
+    const to = from.replace('node_modules/classic-level', 'packages/cli/dist');
+    const binary = readFileSync(root + from);
+    // Windows cannot replace a binary that a running broker has loaded.
+    if (!existsSync(root + to) || !binary.equals(readFileSync(root + to))) write(root + to, binary);
+    return to;
+  });
+  await otherParts;
+  makeCodeCache();
+  // The other inputs are the entry module and the modules that the patches make up.
+  const inputs = Object.keys(metafile.inputs).filter((path) => !/^(<stdin>|late:|binding:)/.test(path));
+  const cache = ['packages/cli/dist/jackdaw.cache'].filter((path) => existsSync(root + path));
+  return { inputs: [...inputs, 'packages/cli/bin/bundle.js'], outputs: [projectPath(bundle), ...cache, ...prebuilds] };
+}
+
+/** The code cache is optional and only speeds up startup. */
+function makeCodeCache() {
+  // The user's broker settings must not reach this broker. They could point it at real data, or at a real cluster.
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(JACKDAW_|KAFKA_|NODE_EXTRA_CA)/.test(name)));
+  const { status } = spawnSync(process.execPath, [`${root}scripts/code-cache.mjs`], { env, stdio: ['ignore', 'ignore', 2] });
+  if (status !== 0) process.stderr.write('bundle: no code cache was made; commands will start more slowly\n');
+}
+
+/**
+ * Bundles each worker thread separately, so that it loads little code and starts quickly.
+ * @returns {Promise<Built>}
+ */
+async function bundleThreads() {
+  const outdir = join(root, 'packages/broker/dist');
+  const { outputFiles, metafile } = await build({
+    ...fromSources,
+    entryPoints: threads,
+    outdir,
+    outExtension: { '.js': '.cjs' },
+    minifyWhitespace: true,
+    plugins: [ownPlace(outdir)],
+    banner: { js: `const __oneFile = __filename;\n${prologue}` },
+    legalComments: 'none',
+  });
+  for (const { path, contents } of outputFiles) write(path, contents);
+  return { inputs: Object.keys(metafile.inputs), outputs: Object.keys(metafile.outputs) };
+}
+
+/**
+ * Builds the console in another process, because its minifier would block the plugins of the other bundles.
+ * @returns {Promise<Built>}
+ */
+async function bundlePages() {
+  await runNode(['scripts/pages.mjs']);
+  const list = 'packages/console/dist/pages-inputs.json';
   return {
-    code: await asciiOf(textOf(outputFiles)),
-    inputs: Object.keys(metafile.inputs).map((path) => join(root, path.replace(/^(late|binding):.*?(?=node_modules)/, ''))),
+    inputs: [...JSON.parse(readFileSync(root + list, 'utf8')), ...projectFiles('packages/console/pages/')],
+    outputs: [list, ...projectFiles('packages/console/dist/pages/')],
   };
 }
 
 /**
- * Bundles a worker thread separately, so that it loads little code and starts quickly. Returns its input files.
- * @param {string} outfile
- * @param {string} entryPoint
- */
-async function buildThread(outfile, entryPoint) {
-  const { outputFiles, metafile } = await build({
-    entryPoints: [entryPoint],
-    outfile,
-    write: false,
-    bundle: true,
-    minifyWhitespace: true,
-    platform: 'node',
-    format: 'cjs',
-    target: 'node20',
-    plugins: [ownPlace(outfile)],
-    banner: { js: `const __oneFile = __filename;\n${prologue}` },
-    legalComments: 'none',
-    logLevel: 'warning',
-    metafile: true,
-    absWorkingDir: root,
-  });
-  write(outfile, textOf(outputFiles));
-  return Object.keys(metafile.inputs).map((path) => join(root, path));
-}
-
-/** @param {import('esbuild').OutputFile[]} outputFiles */
-function textOf([file]) {
-  if (file === undefined) throw new Error('esbuild produced no output');
-  return file.text;
-}
-
-/**
- * Replaces non-ASCII characters with `?`. esbuild escapes them in code, so they occur only in comments.
+ * Replaces non-ASCII characters in comments with `?`. esbuild escapes them in code, except in regular expressions.
  * @param {string} text
  */
-async function asciiOf(text) {
-  const { code } = await transform(text, { minifyWhitespace: true, legalComments: 'none' });
-  if (!isAscii(code)) throw new Error('the one file has code that is not ASCII');
-  return Array.from(text, (character) => (isAscii(character) ? character : '?')).join('');
-}
-
-/** @param {string} text */
-function isAscii(text) {
-  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return false;
-  return true;
+function asciiOf(text) {
+  const ascii = text.replace(/^ *(?:\/\/.*|\/\*[^]*?\*\/)/gm, (comment) => comment.replace(/[\u0080-\uffff]/g, '?'));
+  const at = ascii.search(/[\u0080-\uffff]/);
+  if (at >= 0) throw new Error(`the bundle must be ASCII; use an escape in: ${ascii.slice(at - 60, at + 20)}`);
+  return ascii;
 }
 
 /** The globals that tests replace with fake timers. The bundle keeps using the ones that existed when it was loaded. */
@@ -250,67 +272,38 @@ function wrapped(code) {
   return `${id}((${clocks}) => function (exports, require, module, __oneFile) {${code}\n})(${clocks})`;
 }
 
-/** Copies the installed package's type declarations into a directory where TypeScript treats them as CommonJS. */
-function writeTypes() {
-  const from = join(root, 'packages/testing/dist/src');
-  const to = join(root, 'packages/testing/dist/types');
-  mkdirSync(to, { recursive: true });
-  write(join(to, 'package.json'), '{ "type": "commonjs" }\n');
-  for (const [name, source] of Object.entries({ 'index.d.ts': 'installed.d.ts', 'api.d.ts': 'api.d.ts' })) {
-    write(join(to, name), readFileSync(join(from, source), 'utf8').replace(/\n\/\/# sourceMappingURL.*\s*$/, '\n'));
-  }
-}
-
 /**
- * Writes a file atomically, so that a starting process reads either the old or the new contents.
- * @param {string} file
- * @param {string} content
+ * Builds a part unless it is fresh. To keep the stamps short, a dependency's manifest stands for all its files.
+ * @param {string} name
+ * @param {() => Promise<Built>} buildIt
  */
-function write(file, content) {
-  const temporary = `${file}.${process.pid}.tmp`;
-  writeFileSync(temporary, content);
-  renameSync(temporary, file);
+function part(name, buildIt) {
+  return buildPart(name, async () => {
+    const { inputs, outputs } = await buildIt();
+    const files = inputs.map((path) => path.replace(/^(.*node_modules\/(?:@[^/]+\/)?[^/]+\/).*/, '$1package.json'));
+    return { inputs: [...buildFiles, ...files], outputs };
+  });
 }
 
-/**
- * Replaces a file by renaming. Overwriting it in place would crash running processes that have it memory-mapped.
- * @param {string} from
- * @param {string} to
- */
-function replaceFile(from, to) {
-  copyFileSync(from, `${to}.${process.pid}`);
-  renameSync(`${to}.${process.pid}`, to);
+async function buildAll() {
+  const forModules = Promise.all([part('pages', bundlePages), part('threads', bundleThreads), part('queue', bundleQueue)]);
+  if (process.argv.includes('--without-cli')) return void (await forModules);
+  const parts = await Promise.all([forModules, part('cli', () => bundleCli(forModules)), part('types', writeDeclarations)]);
+  const files = [...parts[0].flat(), ...parts[1], ...parts[2], stamped('packages/schemas/NOTICE')];
+  const licenses = 'packages/cli/dist/licenses.txt';
+  write(
+    root + licenses,
+    licensesOf(files.map(([path]) => root + path).filter((path) => path.includes('node_modules', root.length))),
+  );
+  // One stamp for everything lets a command check each file once. Parts may disagree about a file that was edited meanwhile.
+  writeStamp('all', [...new Map(files.map((file) => [`${file[0]} ${file[2]}`, file])).values(), stamped(licenses)]);
 }
 
-/**
- * On Windows, `fs.cpSync` of Node 22 fails when the path contains a non-ASCII character (nodejs/node#61067).
- * @param {string} from
- * @param {string} to
- */
-function copyTree(from, to) {
-  mkdirSync(to, { recursive: true });
-  for (const entry of readdirSync(from, { withFileTypes: true })) {
-    const copy = entry.isDirectory() ? copyTree : replaceFile;
-    copy(join(from, entry.name), join(to, entry.name));
-  }
-}
-
-linkPackages();
-if (!isBundleFresh()) {
-  const { code, inputs } = await bundled();
-  const source = wrapped(code);
-  removeFile(codeCache);
-  /** @type {string[]} */
-  const ofPages = existsSync(pagesInputs) ? JSON.parse(readFileSync(pagesInputs, 'utf8')) : [];
-  copyTree(join(root, 'node_modules/classic-level/prebuilds'), prebuilds);
-  writeTypes();
-  await bundleQueue();
-  for (const [outfile, entryPoint] of threads) inputs.push(...(await buildThread(join(root, outfile), join(root, entryPoint))));
-  // zstd-wasm is installed beside the bundle, but has no license file of its own.
-  const zstd = join(root, 'node_modules/@bokuweb/zstd-wasm');
-  write(licenses, licensesOf([...inputs, ...ofPages.map((path) => join(root, path)), zstd]));
-  write(bundle, source);
-  // The code cache is optional and only speeds up startup.
-  const { status } = spawnSync(process.execPath, [cacheMaker], { stdio: ['ignore', 'ignore', 'inherit'] });
-  if (status !== 0) process.stderr.write('bundle: no code cache was made; commands will start more slowly\n');
-}
+// esbuild is written in Go. With fewer garbage collections, it needs less CPU and a little more memory.
+process.env['GOGC'] ??= '400';
+await lockBuild();
+await buildAll().catch((error) => {
+  // esbuild has printed its own errors.
+  if (!('errors' in error)) throw error;
+  process.exit(1);
+});

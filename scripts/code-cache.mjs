@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import v8 from 'node:v8';
 import { codeCache, loadBundle } from '../packages/cli/bin/bundle.js';
-import { removeTree } from '../packages/log/dist/src/system-files.js';
 
 const limitMs = 30_000;
 
@@ -49,10 +48,10 @@ async function runBroker(main, directory) {
 
 const directory = mkdtempSync(join(tmpdir(), 'jackdaw-code-cache-'));
 setTimeout(() => process.exit(1), limitMs).unref();
-process.on('exit', () => removeTree(directory));
 // A broker changes V8's flags (packages/cli/src/heap), but a code cache is valid only for the flags that it was created with.
 v8.setFlagsFromString = () => undefined;
 const { exports, cacheHeader, script } = loadBundle({ withCache: false });
+process.on('exit', () => exports.systemFiles().removeTree(directory));
 await runBroker(exports.main, directory);
 const temporary = `${codeCache}.${process.pid}.tmp`;
 writeFileSync(temporary, Buffer.concat([Buffer.from(cacheHeader, 'latin1'), script.createCachedData()]));

@@ -1,5 +1,5 @@
 // Builds the console into packages/console/dist/pages: its scripts and one style sheet. The chart library is loaded on demand.
-// Every file also gets a gzip and a Brotli version, so that brokers never compress at run time. Runs with every build.
+// Every file also gets a gzip and a Brotli version, so that brokers never compress at run time. scripts/bundle.mjs runs it.
 import { build } from 'esbuild';
 import { minify } from 'terser';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// npm runs this script after `npm ci` in a clone, and before it packs a package that is installed from a git URL.
+// npm runs this script after `npm ci` in a clone, and before it packs a package that is installed from a git URL. It builds
+// only what is shipped. `npm run build` also checks the types and compiles the tests.
 //
 // `npm install -g git+…` needs a workaround. npm clones the repository and runs `npm install` in the clone, but that inner
 // install inherits the global setting. It installs no dev dependencies, and it replaces the package's target directory with a
@@ -7,8 +8,8 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isBundleFresh } from '../packages/cli/bin/bundle.js';
-import { buildWithProgress } from './build-with-progress.mjs';
+import { freshFiles } from '../packages/cli/bin/freshness.js';
+import { runNode } from './run-node.mjs';
 import { runNpm } from './run-npm.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -49,12 +50,12 @@ function copyDependencies(packageDirectory, target) {
 }
 
 // The first `npx jackdaw` links the clone into npm's cache. Do not make it wait for a build that is already up to date.
-if (process.env.npm_command === 'exec' && isBundleFresh()) process.exit();
+if (process.env.npm_command === 'exec' && freshFiles('all') !== null) process.exit();
 if (!existsSync(join(root, 'node_modules/typescript'))) {
   const outerSettings = /^npm_config_(global|location|prefix|omit|include|package|package_lock_only|dry_run)$/i;
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !outerSettings.test(name)));
   exitOnFailure(runNpm(['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'], env));
 }
-exitOnFailure(await buildWithProgress());
+await runNode(['scripts/bundle.mjs']);
 if (isGlobal && existsSync(marker)) restoreTargetDirectory();
 else if (isGlobal) writeFileSync(marker, '');

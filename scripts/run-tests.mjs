@@ -6,11 +6,14 @@
 //   npm test -- raft --except=fuzz   the same, without the files whose path contains that word
 //
 // Without words, the files run in batches (test-batches.mjs). Otherwise each file has its own process.
+// With --build, which `npm test` passes, it builds first: everything without words, and otherwise only what the tests need.
 // Other options are passed to node. The fault harness, fuzzers and benchmarks are not test files; .ci/run starts them.
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { compiledPath } from '../packages/cli/bin/freshness.js';
+import { sourcePath } from './from-sources.mjs';
 import { linkPackages } from './link-packages.mjs';
 import { projectFiles, root } from './project-files.mjs';
 import { writeBatches } from './test-batches.mjs';
@@ -27,16 +30,15 @@ linkPackages();
 const words = process.argv.slice(2).filter((argument) => !argument.startsWith('-'));
 const wantsSlow = process.argv.includes('--slow');
 const exceptions = process.argv.flatMap((argument) => /^--except=(.+)/.exec(argument)?.[1] ?? []);
-const flags = process.argv.slice(2).filter((argument) => argument.startsWith('-') && !/^--(slow$|except=)/.test(argument));
+const flags = process.argv.slice(2).filter((argument) => argument.startsWith('-') && !/^--(slow$|build$|except=)/.test(argument));
 // The list comes from the sources: tsc keeps the output of a deleted file, and skips a file that no tsconfig includes.
 const allFiles = projectFiles()
-  .filter((path) => /\.test\.tsx?$/.test(path))
+  .filter((path) => path.endsWith('.test.ts'))
   .map(compiledPath);
 const files = allFiles.filter(isSelected);
-const problems = [
-  ...[...words, ...exceptions].filter(matchesNothing).map((word) => `no test file has "${word}" in its path`),
-  ...files.filter((path) => !existsSync(root + path)).map((path) => `${path} is missing: run npm run build`),
-];
+const problems = [...words, ...exceptions].filter(matchesNothing).map((word) => `no test file has "${word}" in its path`);
+if (problems.length === 0 && process.argv.includes('--build')) await build();
+for (const path of files) if (!existsSync(root + path)) problems.push(`${path} is missing: run npm run build`);
 
 if (problems.length > 0) {
   console.error(problems.join('\n'));
@@ -71,9 +73,9 @@ if (problems.length > 0) {
   });
 }
 
-/** @param {string} source */
-function compiledPath(source) {
-  return source.replace(/^(packages\/[^/]+\/)?/, '$1dist/').replace(/\.tsx?$/, '.js');
+async function build() {
+  if (words.length === 0) await import('./build.mjs');
+  else await (await import('./build-for-tests.mjs')).buildForTests(files.map(sourcePath));
 }
 
 /** @param {string} word */

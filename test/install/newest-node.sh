@@ -32,8 +32,6 @@ node --test --test-force-exit --test-concurrency=2 --test-reporter=dot \
   packages/codecs/dist/test/gzip-inflater.test.js
 echo "ok    Node $(node -p process.versions.node): the private interfaces are unchanged"
 
-# The command falls back to the separate modules if the bundle is stale.
-node -e 'assert(require("./packages/cli/bin/bundle.js").isBundleFresh(), "the bundle is stale: run npm run build")'
 jackdaw=$root/packages/cli/bin/jackdaw.js
 "$jackdaw" topic create --help > /dev/null
 start_brokers

@@ -34,6 +34,15 @@ use_lazy_parts() {
   node "$root/test/install/lazy-parts.mjs" "http://127.0.0.1:$((port + 6))" "http://127.0.0.1:$((port + 9))"
 }
 
+# expect_declarations DIRECTORY: the installed package has the type declarations that queue.sh and testing.sh compile against.
+expect_declarations() {
+  local name
+  for name in queue testing; do
+    [ -s "$1/packages/$name/dist/types/index.d.ts" ]
+    diff -r "$root/packages/$name/dist/types" "$1/packages/$name/dist/types"
+  done
+}
+
 # Where Node.js can replace its process, a broker's heap must be able to take about half of the memory.
 expect_heap_to_fit_memory() {
   node -e '
@@ -74,6 +83,7 @@ for major in "${@:-20 22 24}"; do
       npm install --silent --no-audit --no-fund --global --prefix "$work/from-file-$one" "$package"
       jackdaw=$work/from-file-$one/bin/jackdaw
       use 'npm install -g PACKAGE-FILE'
+      expect_declarations "$work/from-file-$one/lib/node_modules/jackdaw"
       expect_heap_to_fit_memory
     )
   done
@@ -86,11 +96,14 @@ began=$SECONDS
 npm install --silent --no-audit --no-fund --global --prefix "$work/from-git" "git+file://$work/repository"
 jackdaw=$work/from-git/bin/jackdaw
 use "npm install -g git+file://…, after $((SECONDS - began)) s"
+expect_declarations "$work/from-git/lib/node_modules/jackdaw"
 expect_missing_dependency_reported
-mkdir "$work/project"
-cd "$work/project"
-echo '{ "private": true }' > package.json
-npm install --silent --no-audit --no-fund "$package"
-npx --no jackdaw --version > /dev/null
-node --input-type=module -e "import { startCluster } from 'jackdaw/testing'; await (await startCluster()).stop();"
-echo "ok    npm install PACKAGE-FILE, npx jackdaw and import 'jackdaw/testing' work"
+for source in "$package" "git+file://$work/repository"; do
+  cd "$(mktemp -d "$work/project-XXXX")"
+  echo '{ "private": true }' > package.json
+  npm install --silent --no-audit --no-fund "$source"
+  npx --no jackdaw --version > /dev/null
+  node --input-type=module -e "import { startCluster } from 'jackdaw/testing'; await (await startCluster()).stop();"
+  expect_declarations node_modules/jackdaw
+  echo "ok    npm install ${source##*/}: npx jackdaw and import 'jackdaw/testing' work, and the types are included"
+done

@@ -3,7 +3,7 @@
  *
  * Third-party packages are symlinked and Jackdaw's are copied. The copy's `node_modules/@jackdaw/*` points to its own packages,
  * so a run uses no code from the original tree. Undoing a mutant restores its whole package from the original, so that it
- * cannot affect the next mutant.
+ * cannot affect the next mutant. The copy has no build scripts, so its `jackdaw` command runs the modules instead of the bundle.
  */
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

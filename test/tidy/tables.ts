@@ -259,6 +259,8 @@ export const programs: readonly RegExp[] = [
   /^packages\/client\/src\/(record-csv|admin\/drain|expression\/expression)\.ts$/,
   /^packages\/queue\/src\/writer\.ts$/,
   /^packages\/cli\/src\/(docs-)?main\.ts$/,
+  // The entry points of the bundles (scripts/bundle.mjs).
+  /^packages\/(broker\/src\/.+-thread|cli\/src\/task-process)-main\.ts$/,
   /^packages\/testing\/src\/installed\.ts$/,
   /^packages\/sim\/src\/(main|batch\/worker-main)\.ts$/,
   /^packages\/sim\/test\/batch\/fake-worker\.ts$/,

@@ -50,6 +50,8 @@ old=$work/old/packages/cli/bin/jackdaw.js
 new=$root/packages/cli/bin/jackdaw.js
 # Releases since 0.5.0 can also be upgraded and rolled back right after a power cut.
 if git -C "$root" merge-base --is-ancestor ac2dc172 "$release"; then
+  # Since 0.7.0, `npm ci` builds only the bundles.
+  [ -d "$work/old/packages/log/dist/src" ] || (cd "$work/old" && node_modules/.bin/tsc -b --noCheck packages/log)
   node "$root/dist/test/upgrade/power-cut.js" "$work/old" 10
 fi
 port=$((10000 + RANDOM % 500 * 20))

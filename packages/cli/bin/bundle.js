@@ -1,6 +1,6 @@
-// Loads the single-file CLI bundle built by `npm run build` (scripts/bundle.mjs). Uses the V8 bytecode cached at build time if
-// it matches this bundle and this Node build (docs/decisions/0010-one-file-to-start.md).
-const { readdirSync, readFileSync, statSync } = require('node:fs');
+// Loads the single-file CLI bundle that scripts/bundle.mjs builds. Uses the V8 bytecode cached at build time if it
+// matches this bundle and this Node build (docs/decisions/0010-one-file-to-start.md).
+const { existsSync, readFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { Script } = require('node:vm');
@@ -9,12 +9,14 @@ const { Script } = require('node:vm');
  * @typedef {object} BundleExports
  * @property {typeof import('../dist/src/main.js').main} main
  * @property {() => typeof import('../../testing/dist/src/installed.js')} testing
+ * @property {() => typeof import('../../log/dist/src/system-files.js')} systemFiles For scripts/code-cache.mjs.
  */
 
 const bundle = path.join(__dirname, '../dist/jackdaw.cjs');
 /** The bytecode cache file: a {@link cacheHeader} followed by the output of `createCachedData`. */
 const codeCache = path.join(__dirname, '../dist/jackdaw.cache');
-const packages = path.join(__dirname, '../..');
+/** An installed package and the image have no build scripts. */
+const isClone = existsSync(path.join(__dirname, '../../../scripts/bundle.mjs'));
 
 /**
  * The length of the bundle's leading content-id comment. Without the id, V8 would accept bytecode for any source of the same
@@ -22,13 +24,32 @@ const packages = path.join(__dirname, '../..');
  */
 const idLength = 72;
 
+/** Returns whether there is a bundle to run. In a clone, first rebuilds it if the sources have changed. */
+function ensureBuilt() {
+  return isClone ? require('./freshness.js').refreshBundle() : existsSync(bundle);
+}
+
 /**
- * Whether the bundle is at least as new as the compiled modules. It is stale after a plain `tsc -b`, and the modules are run
- * instead. A bundle counts as fresh if there are no tsbuildinfo files, as in the container image.
+ * Loads the CLI, or exits if it is not built.
+ * @returns {Promise<Pick<BundleExports, 'main'>>}
  */
-function isBundleFresh() {
-  const made = modifiedMs(bundle);
-  return made > 0 && readdirSync(packages).every((name) => modifiedMs(path.join(packages, name, 'dist/src.tsbuildinfo')) <= made);
+async function loadCli() {
+  if (!ensureBuilt()) {
+    process.stderr.write(`error: NOT_BUILT: this copy of jackdaw has not been built from its current sources
+hint: run \`npm ci\` in the clone. With Docker Compose, use \`docker-compose exec broker-1 jackdaw\` instead\n`);
+    process.exit(1);
+  }
+  if (!usesModules()) return loadBundle().exports;
+  return await import('../dist/src/main.js');
+}
+
+/**
+ * `npm run coverage` needs the separate modules, because the bundle has no source map. So does the copy that the mutant tests
+ * compile, which has no build scripts. An installed package has only the bundle.
+ */
+function usesModules() {
+  if (!isClone) return existsSync(path.join(__dirname, '../dist/src/main.js'));
+  return Boolean(process.env.NODE_V8_COVERAGE) && require('./freshness.js').areModulesFresh();
 }
 
 /** Evaluates the bundle, which is a function expression that takes the CommonJS module arguments and the bundle's path. */
@@ -70,12 +91,4 @@ function readCache(source) {
   return undefined;
 }
 
-/**
- * 0 when there is no such file.
- * @param {string} file
- */
-function modifiedMs(file) {
-  return statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-}
-
-module.exports = { bundle, codeCache, idLength, isBundleFresh, loadBundle };
+module.exports = { bundle, codeCache, ensureBuilt, idLength, loadBundle, loadCli };

@@ -5,7 +5,6 @@
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { PassThrough } from 'node:stream';
-import { pathToFileURL } from 'node:url';
 import type * as Cli from '../src/main.ts';
 
 export interface CommandRequest {
@@ -15,13 +14,7 @@ export interface CommandRequest {
 }
 
 const [endMarker = '', jackdawBin = ''] = process.argv.slice(2);
-const bundle = createRequire(jackdawBin)('./bundle.js') as {
-  isBundleFresh(): boolean;
-  loadBundle(): { exports: typeof Cli };
-};
-const usesBundle = bundle.isBundleFresh() && process.env['NODE_V8_COVERAGE'] === undefined;
-const mainUrl = new URL('../dist/src/main.js', pathToFileURL(jackdawBin)).href;
-const cli = usesBundle ? Promise.resolve(bundle.loadBundle().exports) : (import(mainUrl) as Promise<typeof Cli>);
+const cli = (createRequire(jackdawBin)('./bundle.js') as { loadCli(): Promise<typeof Cli> }).loadCli();
 
 async function run({ args, env, cwd }: CommandRequest): Promise<void> {
   const { main } = await cli;

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -16,12 +16,6 @@ function outputOf(program: string, args: readonly string[]): string {
   const env = { PATH: process.env['PATH'], NO_COLOR: '1' };
   return execFileSync(process.execPath, [fileURLToPath(new URL(program, binaries)), ...args], { env, encoding: 'utf8' });
 }
-
-test('the bundle exists and is at least as new as the compiled modules', () => {
-  const made = statSync(new URL('../dist/jackdaw.cjs', binaries)).mtimeMs;
-  const compiled = statSync(new URL('../dist/src.tsbuildinfo', binaries)).mtimeMs;
-  assert.ok(made >= compiled, 'run npm run build');
-});
 
 test('in a clone that has not been built, the command says how to build it', (context) => {
   const clone = mkdtempSync(join(tmpdir(), 'jackdaw-unbuilt-'));

@@ -2,7 +2,7 @@
  * `jackdaw/queue`: job queues for Node.js, on Kafka share groups (docs/build/queues.md).
  *
  * Everything exported here is a compatibility promise. The declarations of these modules are shipped as they are, so their public
- * types must not refer to other packages (scripts/bundle-queue.mjs).
+ * types must not refer to other packages (scripts/declarations.mjs).
  */
 export type {
   AddOptions,

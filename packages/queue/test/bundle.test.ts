@@ -9,7 +9,7 @@ const root = fileURLToPath(new URL('../../../../', import.meta.url));
 
 test('the bundle contains the client and the codecs, and no other part of the broker', () => {
   const bundle = readFileSync(new URL('../queue.cjs', import.meta.url), 'utf8');
-  const folders = Array.from(bundle.matchAll(/^\/\/ (\S+?(?=\/))\S*\.js$/gm), ([, folder]) => folder);
+  const folders = Array.from(bundle.matchAll(/^\/\/ (?:packages\/)?(\S+?(?=\/))\S*\.[jt]s$/gm), ([, folder]) => folder);
   assert.deepEqual(new Set(folders), new Set(['base', 'protocol', 'client', 'queue', 'codecs']));
 });
 
