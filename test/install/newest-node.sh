@@ -28,6 +28,7 @@ export PATH=$cache:$PATH
 cd "$root"
 node --test --test-force-exit --test-concurrency=2 --test-reporter=dot \
   packages/broker/dist/test/runtime/private-node-interfaces.test.js \
+  packages/cli/dist/test/freshness.test.js \
   packages/cli/dist/test/heap/young-generation.test.js \
   packages/codecs/dist/test/gzip-inflater.test.js
 echo "ok    Node $(node -p process.versions.node): the private interfaces are unchanged"

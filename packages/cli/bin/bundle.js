@@ -1,6 +1,6 @@
 // Loads the single-file CLI bundle that scripts/bundle.mjs builds. Uses the V8 bytecode cached at build time if it
 // matches this bundle and this Node build (docs/decisions/0010-one-file-to-start.md).
-const { existsSync, readFileSync } = require('node:fs');
+const { existsSync, readFileSync, statSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { Script } = require('node:vm');
@@ -24,23 +24,16 @@ const isClone = existsSync(path.join(__dirname, '../../../scripts/bundle.mjs'));
  */
 const idLength = 72;
 
-/** Returns whether there is a bundle to run. In a clone, first rebuilds it if the sources have changed. */
-function ensureBuilt() {
-  return isClone ? require('./freshness.js').refreshBundle() : existsSync(bundle);
-}
-
 /**
  * Loads the CLI, or exits if it is not built.
  * @returns {Promise<Pick<BundleExports, 'main'>>}
  */
 async function loadCli() {
-  if (!ensureBuilt()) {
-    process.stderr.write(`error: NOT_BUILT: this copy of jackdaw has not been built from its current sources
+  const cli = usesModules() ? await import('../dist/src/main.js') : loadFreshBundle();
+  if (cli !== null) return cli;
+  process.stderr.write(`error: NOT_BUILT: this copy of jackdaw has not been built from its current sources
 hint: run \`npm ci\` in the clone. With Docker Compose, use \`docker-compose exec broker-1 jackdaw\` instead\n`);
-    process.exit(1);
-  }
-  if (!usesModules()) return loadBundle().exports;
-  return await import('../dist/src/main.js');
+  process.exit(1);
 }
 
 /**
@@ -52,16 +45,40 @@ function usesModules() {
   return Boolean(process.env.NODE_V8_COVERAGE) && require('./freshness.js').areModulesFresh();
 }
 
-/** Evaluates the bundle, which is a function expression that takes the CommonJS module arguments and the bundle's path. */
+/** Returns the bundle's exports, or null if it is not built. In a clone, first rebuilds it if the sources have changed. */
+function loadFreshBundle() {
+  const changedMs = () => statSync(bundle, { throwIfNoEntry: false })?.ctimeMs;
+  const beforeMs = changedMs();
+  // Compile before the check, because a start takes about 50 ms more CPU in the other order.
+  const compiled = beforeMs === undefined ? null : compileBundle(true);
+  if (isClone && !require('./freshness.js').refreshBundle()) return null;
+  if (isClone && changedMs() !== beforeMs) return loadBundle().exports;
+  return compiled === null ? null : evaluate(compiled.script);
+}
+
+/** Compiles and evaluates the bundle, without checking that it is fresh. */
 function loadBundle({ withCache = true } = {}) {
+  const compiled = compileBundle(withCache);
+  return { ...compiled, exports: evaluate(compiled.script) };
+}
+
+/** @param {boolean} withCache */
+function compileBundle(withCache) {
   // The build guarantees ASCII, so reading as latin1 avoids decoding and lets V8 use the bytes directly.
   const source = readFileSync(bundle, 'latin1');
   const cachedData = withCache ? readCache(source) : undefined;
   const script = new Script(source, { filename: bundle, cachedData });
+  return { cacheHeader: cacheHeader(source), script, isCached: cachedData !== undefined && script.cachedDataRejected === false };
+}
+
+/**
+ * The bundle is a function expression that takes the CommonJS module arguments and the bundle's path.
+ * @param {import('node:vm').Script} script
+ */
+function evaluate(script) {
   const module = { exports: /** @type {BundleExports} */ ({}) };
   script.runInThisContext()(module.exports, createRequire(bundle), module, bundle);
-  const isCached = cachedData !== undefined && script.cachedDataRejected === false;
-  return { exports: module.exports, cacheHeader: cacheHeader(source), script, isCached };
+  return module.exports;
 }
 
 /**
@@ -91,4 +108,4 @@ function readCache(source) {
   return undefined;
 }
 
-module.exports = { bundle, codeCache, ensureBuilt, idLength, loadBundle, loadCli };
+module.exports = { bundle, codeCache, idLength, loadBundle, loadCli, loadFreshBundle };

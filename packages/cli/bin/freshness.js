@@ -41,12 +41,31 @@ function freshFiles(part) {
 
 /** @param {StampedFile} file */
 function isUnchanged(file) {
+  if (quickCtimeMs(root + file[0]) === file[1]) return true;
   const ctimeMs = statSync(root + file[0], optional)?.ctimeMs;
   // The bundle still works after `npm prune --omit=dev` has removed some of its inputs.
   if (ctimeMs === undefined) return file[0].includes('node_modules/');
   if (ctimeMs === file[1]) return true;
   file[1] = ctimeMs;
   return hashOf(file[0]) === file[2];
+}
+
+/** @type {{ stat(path: string, bigint: false, request: undefined, throws: false): Float64Array | undefined } | undefined} */
+let fsBinding;
+
+/**
+ * Returns a file's change time in a quarter of the time that `statSync` takes, which matters for thousands of files. If this
+ * private interface changes, the result matches no stamp, and the caller falls back to `statSync`.
+ * @param {string} file
+ */
+function quickCtimeMs(file) {
+  try {
+    fsBinding ??= Reflect.get(process, 'binding')('fs');
+    const fields = fsBinding?.stat(file, false, undefined, false);
+    return (fields?.[14] ?? NaN) * 1e3 + (fields?.[15] ?? NaN) / 1e6;
+  } catch {
+    return NaN;
+  }
 }
 
 /** Rebuilds the bundle if it is stale, and returns whether it is now fresh. */
@@ -73,9 +92,10 @@ function isOutdated(source) {
   return (statSync(root + compiledPath(source), optional)?.mtimeMs ?? 0) < statSync(root + source).ctimeMs;
 }
 
-/** Whether the CLI's separate modules are up to date. Call {@link refreshBundle} first, because its stamp lists their sources. */
+/** Whether the CLI's separate modules are up to date. Also refreshes the bundles, from which their worker threads run. */
 function areModulesFresh() {
-  return freshFiles('cli')?.every(([file]) => !/^packages\/\w+\/src\/.*\.ts$/.test(file) || !isOutdated(file)) ?? false;
+  const files = refreshBundle() ? freshFiles('cli') : null;
+  return files?.every(([file]) => !/^packages\/\w+\/src\/.*\.ts$/.test(file) || !isOutdated(file)) ?? false;
 }
 
-module.exports = { areModulesFresh, compiledPath, freshFiles, hashOf, isOutdated, refreshBundle, stampPath };
+module.exports = { areModulesFresh, compiledPath, freshFiles, hashOf, isOutdated, quickCtimeMs, refreshBundle, stampPath };

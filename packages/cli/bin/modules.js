@@ -1,9 +1,8 @@
 // Runs the jackdaw command from its individual modules instead of the bundle, so that profiles show each function's package.
-const { areModulesFresh, refreshBundle } = require('./freshness.js');
+const { areModulesFresh } = require('./freshness.js');
 
 async function run() {
-  // Worker threads always run from bundles.
-  if (!refreshBundle() || !areModulesFresh()) {
+  if (!areModulesFresh()) {
     process.stderr.write('error: NOT_BUILT: the compiled modules are missing or out of date\nhint: run `npm run build`\n');
     process.exit(1);
   }
