@@ -95,7 +95,7 @@ function isOutdated(source) {
 /** Whether the CLI's separate modules are up to date. Also refreshes the bundles, from which their worker threads run. */
 function areModulesFresh() {
   const files = refreshBundle() ? freshFiles('cli') : null;
-  return files?.every(([file]) => !/^packages\/\w+\/src\/.*\.ts$/.test(file) || !isOutdated(file)) ?? false;
+  return files?.every(([file]) => !/^packages\/\w+\/src\//.test(file) || !isOutdated(file)) ?? false;
 }
 
 module.exports = { areModulesFresh, compiledPath, freshFiles, hashOf, isOutdated, quickCtimeMs, refreshBundle, stampPath };
