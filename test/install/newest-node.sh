@@ -28,12 +28,11 @@ export PATH=$cache:$PATH
 cd "$root"
 node --test --test-force-exit --test-concurrency=2 --test-reporter=dot \
   packages/broker/dist/test/runtime/private-node-interfaces.test.js \
+  packages/cli/dist/test/freshness.test.js \
   packages/cli/dist/test/heap/young-generation.test.js \
   packages/codecs/dist/test/gzip-inflater.test.js
 echo "ok    Node $(node -p process.versions.node): the private interfaces are unchanged"
 
-# The command falls back to the separate modules if the bundle is stale.
-node -e 'assert(require("./packages/cli/bin/bundle.js").isBundleFresh(), "the bundle is stale: run npm run build")'
 jackdaw=$root/packages/cli/bin/jackdaw.js
 "$jackdaw" topic create --help > /dev/null
 start_brokers

@@ -1,6 +1,6 @@
-// Loads the single-file CLI bundle built by `npm run build` (scripts/bundle.mjs). Uses the V8 bytecode cached at build time if
-// it matches this bundle and this Node build (docs/decisions/0010-one-file-to-start.md).
-const { readdirSync, readFileSync, statSync } = require('node:fs');
+// Loads the single-file CLI bundle that scripts/bundle.mjs builds. Uses the V8 bytecode cached at build time if it
+// matches this bundle and this Node build (docs/decisions/0010-one-file-to-start.md).
+const { existsSync, readFileSync, statSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { Script } = require('node:vm');
@@ -9,12 +9,14 @@ const { Script } = require('node:vm');
  * @typedef {object} BundleExports
  * @property {typeof import('../dist/src/main.js').main} main
  * @property {() => typeof import('../../testing/dist/src/installed.js')} testing
+ * @property {() => typeof import('../../log/dist/src/system-files.js')} systemFiles For scripts/code-cache.mjs.
  */
 
 const bundle = path.join(__dirname, '../dist/jackdaw.cjs');
 /** The bytecode cache file: a {@link cacheHeader} followed by the output of `createCachedData`. */
 const codeCache = path.join(__dirname, '../dist/jackdaw.cache');
-const packages = path.join(__dirname, '../..');
+/** An installed package and the image have no build scripts. */
+const isClone = existsSync(path.join(__dirname, '../../../scripts/bundle.mjs'));
 
 /**
  * The length of the bundle's leading content-id comment. Without the id, V8 would accept bytecode for any source of the same
@@ -23,24 +25,60 @@ const packages = path.join(__dirname, '../..');
 const idLength = 72;
 
 /**
- * Whether the bundle is at least as new as the compiled modules. It is stale after a plain `tsc -b`, and the modules are run
- * instead. A bundle counts as fresh if there are no tsbuildinfo files, as in the container image.
+ * Loads the CLI, or exits if it is not built.
+ * @returns {Promise<Pick<BundleExports, 'main'>>}
  */
-function isBundleFresh() {
-  const made = modifiedMs(bundle);
-  return made > 0 && readdirSync(packages).every((name) => modifiedMs(path.join(packages, name, 'dist/src.tsbuildinfo')) <= made);
+async function loadCli() {
+  const cli = usesModules() ? await import('../dist/src/main.js') : loadFreshBundle();
+  if (cli !== null) return cli;
+  process.stderr.write(`error: NOT_BUILT: this copy of jackdaw has not been built from its current sources
+hint: run \`npm ci\` in the clone. With Docker Compose, use \`docker-compose exec broker-1 jackdaw\` instead\n`);
+  process.exit(1);
 }
 
-/** Evaluates the bundle, which is a function expression that takes the CommonJS module arguments and the bundle's path. */
+/**
+ * `npm run coverage` needs the separate modules, because the bundle has no source map. So does the copy that the mutant tests
+ * compile, which has no build scripts. An installed package has only the bundle.
+ */
+function usesModules() {
+  if (!isClone) return existsSync(path.join(__dirname, '../dist/src/main.js'));
+  return Boolean(process.env.NODE_V8_COVERAGE) && require('./freshness.js').areModulesFresh();
+}
+
+/** Returns the bundle's exports, or null if it is not built. In a clone, first rebuilds it if the sources have changed. */
+function loadFreshBundle() {
+  const changedMs = () => statSync(bundle, { throwIfNoEntry: false })?.ctimeMs;
+  const beforeMs = changedMs();
+  // Compile before the check, because a start takes about 50 ms more CPU in the other order.
+  const compiled = beforeMs === undefined ? null : compileBundle(true);
+  if (isClone && !require('./freshness.js').refreshBundle()) return null;
+  if (isClone && changedMs() !== beforeMs) return loadBundle().exports;
+  return compiled === null ? null : evaluate(compiled.script);
+}
+
+/** Compiles and evaluates the bundle, without checking that it is fresh. */
 function loadBundle({ withCache = true } = {}) {
+  const compiled = compileBundle(withCache);
+  return { ...compiled, exports: evaluate(compiled.script) };
+}
+
+/** @param {boolean} withCache */
+function compileBundle(withCache) {
   // The build guarantees ASCII, so reading as latin1 avoids decoding and lets V8 use the bytes directly.
   const source = readFileSync(bundle, 'latin1');
   const cachedData = withCache ? readCache(source) : undefined;
   const script = new Script(source, { filename: bundle, cachedData });
+  return { cacheHeader: cacheHeader(source), script, isCached: cachedData !== undefined && script.cachedDataRejected === false };
+}
+
+/**
+ * The bundle is a function expression that takes the CommonJS module arguments and the bundle's path.
+ * @param {import('node:vm').Script} script
+ */
+function evaluate(script) {
   const module = { exports: /** @type {BundleExports} */ ({}) };
   script.runInThisContext()(module.exports, createRequire(bundle), module, bundle);
-  const isCached = cachedData !== undefined && script.cachedDataRejected === false;
-  return { exports: module.exports, cacheHeader: cacheHeader(source), script, isCached };
+  return module.exports;
 }
 
 /**
@@ -70,12 +108,4 @@ function readCache(source) {
   return undefined;
 }
 
-/**
- * 0 when there is no such file.
- * @param {string} file
- */
-function modifiedMs(file) {
-  return statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-}
-
-module.exports = { bundle, codeCache, idLength, isBundleFresh, loadBundle };
+module.exports = { bundle, codeCache, idLength, loadBundle, loadCli, loadFreshBundle };
