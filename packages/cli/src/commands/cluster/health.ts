@@ -288,16 +288,27 @@ function problemFacts(
   return lines.map((line) => [name, line, 'bad']);
 }
 
-/** The labels of the findings that head the report. The other kinds appear in its fixed rows. */
-const findingLabels: ReadonlyMap<FindingKind, string> = new Map([
-  ['failing_requests', 'Failing'],
-  ['slow_requests', 'Slow'],
-  ['compaction_behind', 'Compaction'],
-  ['wrong_address', 'Wrong address'],
-  ['suspect_address', 'Address'],
-  ['full_disk', 'Full disk'],
-  ['failed_disk', 'Failed disk'],
-]);
+/** The labels of the findings that head the report. A kind without a label has a row of its own further down. */
+const findingLabels: Readonly<Record<FindingKind, string | null>> = {
+  failing_requests: 'Failing',
+  slow_requests: 'Slow',
+  compaction_behind: 'Compaction',
+  wrong_clock: 'Clock',
+  wrong_address: 'Wrong address',
+  suspect_address: 'Address',
+  full_disk: 'Full disk',
+  failed_disk: 'Failed disk',
+  no_controller: null,
+  offline_partitions: null,
+  under_min_isr: null,
+  under_replicated: null,
+  broker_down: null,
+  voter_down: null,
+  sick_broker: null,
+  unreachable: null,
+  stale_metadata: null,
+  low_disk: null,
+};
 
 function verdictOf({ healthy, findings }: Health): readonly [text: string, tone: Tone] {
   if (!healthy) return ['no', 'bad'];
@@ -306,7 +317,7 @@ function verdictOf({ healthy, findings }: Health): readonly [text: string, tone:
 }
 
 function toSheet(health: Health): Sheet {
-  const headlines = health.findings.filter(({ kind }) => findingLabels.has(kind));
+  const headlines = health.findings.filter(({ kind }) => findingLabels[kind] !== null);
   const list = (names: readonly (string | number)[]): string => {
     const more = names.length > shownPartitions ? ` and ${names.length - shownPartitions} more` : '';
     return names.length === 0 ? 'none' : `${names.length}: ${names.slice(0, shownPartitions).join(', ')}${more}`;
@@ -319,8 +330,7 @@ function toSheet(health: Health): Sheet {
         [
           ['Healthy', ...verdictOf(health)],
           ...headlines.map(
-            ({ kind, problem, impact }) =>
-              [findingLabels.get(kind) ?? kind, problem, impact === 'warning' ? 'warn' : 'bad'] as const,
+            ({ kind, problem, impact }) => [findingLabels[kind] ?? kind, problem, impact === 'warning' ? 'warn' : 'bad'] as const,
           ),
           [
             'Controller',
