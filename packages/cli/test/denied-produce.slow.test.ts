@@ -19,6 +19,14 @@ test('a denied produce names the topic and the operation, and its hint grants th
   }
 });
 
+test('denying a super user warns that it has no effect', async (t) => {
+  const { cluster, admin } = await startClusterWithUser(t, ['orders']);
+  const denied = await admin(`acl deny ${cluster.login?.username} write --topic orders`);
+  assert.match(denied.stderr, /^warning: User:\S+ keeps full access until you remove it from super\.users/m);
+  assert.equal((await admin('produce orders --value x')).code, 0);
+  assert.doesNotMatch((await admin('acl deny anna write --topic orders')).stderr, /warning/);
+});
+
 test('a scheduled record with a denied target names the target, not the schedule topic', async (t) => {
   const { admin, anna } = await startClusterWithUser(t, ['cards']);
   assert.equal((await admin('topic create later -c jackdaw.schedule.enable=true')).code, 0);

@@ -45,7 +45,8 @@ export function addingCommand(permission: 'ALLOW' | 'DENY'): Command {
         kafkaFailed: (_name, message) => `Error while executing ACL command: ${message}`,
       });
       if (code === exitCodes.failed) return code;
-      const warnings = await Promise.all([fetchEnforcementWarning(cluster), fetchGroupAclWarning(cluster, acls)]);
+      const denied = permission === 'DENY' ? principal : undefined;
+      const warnings = await Promise.all([fetchEnforcementWarning(cluster, denied), fetchGroupAclWarning(cluster, acls)]);
       for (const warning of warnings) if (warning !== null) context.out.warn(warning);
       return code;
     },

@@ -44,9 +44,11 @@ export function enforcementWarning(found: Settings): string | null {
 }
 
 /**
- * Fetches the brokers' settings and returns a warning if ACLs are not enforced. Null if they are, or if the configs cannot be
- * read.
+ * Fetches the brokers' settings and returns a warning if ACLs are not enforced, or do not bind the `denied` principal. Null
+ * otherwise, or if the configs cannot be read.
  */
-export async function fetchEnforcementWarning(cluster: Cluster): Promise<string | null> {
-  return authorizers(cluster.probing()).then(enforcementWarning, () => null);
+export async function fetchEnforcementWarning(cluster: Cluster, denied?: string): Promise<string | null> {
+  const found: Settings = await authorizers(cluster.probing()).catch(() => new Map());
+  const isExempt = denied !== undefined && [...found.values()].some((settings) => settings?.superUsers.has(denied));
+  return isExempt ? `${denied} keeps full access until you remove it from super.users on all brokers` : enforcementWarning(found);
 }

@@ -1,5 +1,5 @@
 /**
- * Chooses the protection of inter-broker links. docs/operate/security.md has a table for each protocol.
+ * Chooses the protection of inter-broker links.
  *
  * Brokers use gRPC on the controller listener for both metadata and replication, so the stronger of the controller listener's
  * protocol and the inter-broker protocol applies. SSL and SASL_SSL use mutual TLS. SASL_PLAINTEXT has no certificates, so it
