@@ -141,7 +141,8 @@ Kafka clients from 2018 to today work with Jackdaw unchanged, and most need only
 
 Each version below was tested against three brokers of the Jackdaw release in its row, with every compression codec,
 headers, idempotence, transactions, consumer groups, offset lookups and the admin API. The
-[client matrix](../internals/client-matrix.md) has the older versions' results, and the commands.
+column *works in the newest* says which of those features work in the newest tested version of the client. The
+[client matrix](../internals/client-matrix.md) has the results of the older versions, and says what each test does.
 `;
 
 const wrappers = `Clients that wrap librdkafka, such as Confluent.Kafka for .NET and php-rdkafka, should behave like the
@@ -153,47 +154,47 @@ const settings = `## Settings to change
 
 - With kafka-python 1.4 and 2.0, set \`retries=5\`. These versions do not retry by default, so a leader change would fail
   their writes.
-- With kafkajs, write to only one partition in each \`send\`. Otherwise it can lose records when a leader changes: if a
-  \`send\` goes to several brokers and has to be retried, kafkajs skips the brokers that have already responded, even if the
-  failed partition has since moved to one of them. It then reports success, although that partition's records were never
-  written.
-- With @platformatic/kafka, pass \`producerId: -1n\` and \`producerEpoch: -1\` to a transactional producer. Otherwise it fails
-  with \`PRODUCER_FENCED\` when your program restarts with the same transactional id, as it does with Apache Kafka.
-  Use version 2.15 to read transactions, because 1.35 can deliver aborted records even with \`read_committed\`.
+- With kafkajs, write to only one partition of one topic in each call of \`send\` or \`sendBatch\`: pass a single message, or
+  messages that all have the same \`key\` or the same \`partition\`. This applies to idempotent and transactional producers too.
+  If a call writes to several partitions and a leader changes, kafkajs can report success without having written some of the
+  records, because its retry skips the brokers that have already responded, even if one of them is the new leader.
+- With @platformatic/kafka, add \`producerId: -1n\` and \`producerEpoch: -1\` to the options of a transactional producer.
+  Otherwise it fails with \`PRODUCER_FENCED\` when your program restarts with the same transactional id, on Apache Kafka too.
+  For \`read_committed\` consumers, use version 2.15 of the library, because 1.35 can deliver aborted records to them.
 - With sarama, set \`Config.Version\` to \`V0_11_0_0\` or later.
 - With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason
   [below](#transactions-with-librdkafka).
 
 ## When a machine goes silent
 
-A machine that loses power or its network leaves its connections open. The cluster [replaces it](../operate/sick-brokers.md)
-within seconds, but most clients first wait for their requests to time out, which can take a minute or more. These settings
-shorten [the pauses](../../bench/sick-broker.md):
+A machine that loses power or its network leaves its connections open. The cluster
+[elects new leaders](../operate/sick-brokers.md) within seconds, but most clients first wait for their requests to time out,
+which can take a minute or more. These client settings shorten [that pause](../../bench/sick-broker.md):
 
 - **Java:** \`request.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
 - **librdkafka:** \`socket.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
 - **kafkajs:** \`requestTimeout: 5000\` on the client, \`metadataMaxAge: 3000\` on producers and consumers, and
-  \`maxWaitTimeInMs: 1000\`. A timeout alone does not make its producer look for a new leader.
+  \`maxWaitTimeInMs: 1000\` on consumers. It needs \`metadataMaxAge\` because a timeout does not make it look for a new leader.
 - **franz-go:** \`RequestTimeoutOverhead\` and \`DialTimeout\` of 2 s, \`ProduceRequestTimeout\` of 3 s, and \`FetchMaxWait\` and
   \`MetadataMinAge\` of 1 s.
 
-Keep these timeouts above your slowest healthy request, and enable idempotence, because a request that times out is sent again.
+If a request can take longer than these timeouts while your cluster is healthy, choose higher values. A request that times out
+is sent again, so enable idempotence on producers to avoid duplicates.
 
-Jackdaw also helps librdkafka to notice the failure. Each of the remaining brokers returns \`NOT_LEADER_OR_FOLLOWER\` to the
-client once, which makes it refresh its metadata, and then closes the connection if the client is a producer. This neither
-duplicates nor reorders records, but some can fail if you set \`retries=0\`. It works only if the client sends a Produce or
-Fetch request to one of those brokers. A client that does not, such as a producer that is blocked in \`flush()\`, waits 60 s
-without the settings above.
+Jackdaw also prompts librdkafka clients to look up the new leaders. Each healthy broker rejects the client's next write or
+fetch with \`NOT_LEADER_OR_FOLLOWER\`, and then disconnects the client if it is a producer. The client retries without duplicating
+or reordering records, but with \`retries=0\` the rejected records fail. You still need the settings above: a client that is
+waiting only for the silent broker, such as a producer in \`flush()\`, gets no prompt, and by default waits for 60 s.
 
 ## Idempotence with librdkafka
 
 librdkafka can write duplicates even with idempotence enabled. After \`OUT_OF_ORDER_SEQUENCE_NUMBER\` or a message timeout,
-it bumps its producer epoch and resends all unacknowledged records. With the new epoch, no broker can recognize those that
-it already has ([librdkafka#4953](https://github.com/confluentinc/librdkafka/issues/4953)).
+it starts its sequence numbers afresh under a new producer epoch, and resends all unacknowledged records. A broker that has
+already stored some of them cannot recognize them ([librdkafka#4953](https://github.com/confluentinc/librdkafka/issues/4953)).
 
-The usual trigger is a batch that fails with a retriable error while more batches are in flight, because the next one then appears
-to be out of order. Jackdaw prevents this by giving those batches the same retriable error, for up to 256 partitions per
-connection. To rule out the other triggers too, use transactions, or set \`max.in.flight=1\` and \`message.timeout.ms=0\`.
+The usual cause is a batch that fails with a retriable error, which makes the batches behind it appear to be out of order.
+Jackdaw avoids that case by giving the later batches the same retriable error. To rule out duplicates in the other cases too, use
+transactions, or set \`max.in.flight=1\` (one request at a time) and \`message.timeout.ms=0\` (never give up on a record).
 
 ## Transactions with librdkafka
 
@@ -202,8 +203,8 @@ disappears from the cluster metadata ([librdkafka#5511](https://github.com/confl
 affects Apache Kafka too. No data is lost, but the application must be restarted.
 
 **Set \`metadata.recovery.strategy=none\` on transactional producers.** By default, librdkafka drops all known brokers and
-bootstraps again when it believes that all are down, which can trigger the bug. During a rolling restart, it can come to believe
-that although only one broker is down.
+bootstraps again when it believes that all are down, which can trigger the bug. That can happen during a rolling
+restart, even though only one broker is down at a time.
 
 Jackdaw works around the bug in the other common cases:
 
@@ -216,11 +217,12 @@ Jackdaw works around the bug in the other common cases:
   transaction 3 s after adding offsets, which ends the hang. A producer that was only slow reconnects, and its transaction
   continues.
 - **The .NET client** is never shown a stopped broker, because that would crash its [group listings](#group-listings-in-net).
-  Instead, its producers are disconnected in the same way, for 15 minutes after any broker stops or their coordinator starts.
-  \`SendOffsetsToTransaction\` can take a few seconds during that time, so give it a timeout of at least 10 s.
+  Instead, for 15 minutes after a broker stops or restarts, a .NET producer that hangs is disconnected after 3 s, as in the
+  previous case. Give \`SendOffsetsToTransaction\` a timeout of at least 10 s, so that it has time to reconnect and finish.
 
-A producer can still hang if a broker stays down for more than those 60 seconds, and the producer sends no offsets during them. So
-raise \`jackdaw.fenced.broker.listing.ms\` before long maintenance.
+A producer can still hang if a stopped broker stays down for more than 60 seconds, and the producer sends no offsets in the
+first 60. So before maintenance, set \`jackdaw.fenced.broker.listing.ms\` to more than the time that the broker will be down.
+For an hour, run \`jackdaw broker config set default jackdaw.fenced.broker.listing.ms=3600000\`.
 
 The brokers recognize librdkafka by the text \`rdkafka\` in \`client.software.name\` or \`client.software.version\`. If you
 override both, keep that text in one of them.
@@ -238,8 +240,9 @@ Jackdaw reduces the risk in two ways:
 - When a broker leaves or returns, the brokers close the connections on which a .NET client has listed groups. The client then
   bootstraps again, which refreshes its cache. Its error handler may see \`Local_AllBrokersDown\`.
 
-These measures do not help if a broker goes silent, if it stops during the call, if the client has
-\`metadata.recovery.strategy=none\`, or if the client has not listed groups since it last connected.
+Call \`GetMetadata\` anyway, because the brokers cannot make a client refresh its cache if it has not listed groups since it last
+connected, or if it has \`metadata.recovery.strategy=none\`. Even with that call, the process can crash if a broker goes silent,
+or stops during the listing.
 `;
 
 const matrixIntroduction = `# The client matrix
