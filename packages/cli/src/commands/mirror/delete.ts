@@ -34,7 +34,7 @@ export const command = defineCommand({
     const { topics } = await mirrorStatus(cluster, name);
     if (topics.length > 0) {
       throw new CommandError('MIRROR_IN_USE', `mirror ${name} is still copying ${abridged(topics.map(({ topic }) => topic))}`, {
-        hint: `promote them with \`jackdaw mirror promote ${shellQuote(name)}\`, or delete them`,
+        hint: `promote them with \`jackdaw mirror promote ${shellQuote(name)}\`, or pause the mirror and delete them`,
       });
     }
     if (!force) await expectNothingLeft(context, cluster, name);
