@@ -2,7 +2,7 @@
 //
 //   node examples/pipeline.mjs
 //
-// One transaction holds a batch's invoices and the offset after its orders, so either both are committed or neither is.
+// One transaction holds some invoices and the offset after their orders, so either both are committed or neither is.
 // That covers only Kafka's topics. Any other effect of this program, such as an email, could happen twice.
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +12,8 @@ import { ordersTopic, parseOrder } from './orders.mjs';
 
 const groupId = 'example.invoicing';
 const invoicesTopic = 'example.invoices';
+// After downtime, one fetch can return far more orders than fit into a request, or than can be handled between two heartbeats.
+const maxOrdersPerTransaction = 500;
 
 const kafka = new Kafka({ clientId: 'example-pipeline', brokers: await findBrokers(), logLevel: logLevel.WARN });
 const admin = kafka.admin();
@@ -23,9 +25,12 @@ const consumer = kafka.consumer({ groupId, sessionTimeout: 10_000, maxWaitTimeIn
  */
 const writers = new Map();
 
-/** @param {import('kafkajs').Batch} batch */
-async function writeInvoices(batch) {
-  const { topic, partition } = batch;
+/**
+ * @param {import('kafkajs').Batch} batch
+ * @param {import('kafkajs').KafkaMessage[]} part Some of the batch's records.
+ * @param {string} lastOffset The offset up to which the batch is handled once this part is.
+ */
+async function writeInvoices({ topic, partition }, part, lastOffset) {
   const writer = writers.get(partition) ?? { producer: createProducer(partition) };
   writers.set(partition, writer);
   if (writer.nextOffset === undefined) await writer.producer.connect();
@@ -34,7 +39,7 @@ async function writeInvoices(batch) {
   // Only then is the committed offset final. It can be ahead of the consumer, so skip the records before it.
   const transaction = await writer.producer.transaction();
   const nextOffset = (writer.nextOffset ??= await fetchCommittedOffset(partition));
-  const records = batch.messages.filter(({ offset }) => BigInt(offset) >= nextOffset);
+  const records = part.filter(({ offset }) => BigInt(offset) >= nextOffset);
   if (records.length === 0) return transaction.abort();
 
   const orders = records.flatMap((record) => parseOrder(partition, record) ?? []);
@@ -44,7 +49,7 @@ async function writeInvoices(batch) {
     key: customer,
     value: JSON.stringify({ orderId: id, cents, taxCents: Math.round(cents * 0.2) }),
   }));
-  const offset = String(BigInt(batch.lastOffset()) + 1n);
+  const offset = String(BigInt(lastOffset) + 1n);
   if (messages.length > 0) await transaction.send({ topic: invoicesTopic, messages });
   await transaction.sendOffsets({ consumerGroupId: groupId, topics: [{ topic, partitions: [{ partition, offset }] }] });
   await transaction.commit();
@@ -70,6 +75,18 @@ async function fetchCommittedOffset(partition) {
   return BigInt(committed.offset);
 }
 
+/** @param {unknown} error */
+function needsOperator(error) {
+  return error instanceof Error && 'type' in error && /TOO_LARGE|AUTHORIZATION_FAILED|INVALID_RECORD/.test(String(error.type));
+}
+
+/** @param {unknown} error */
+function fail(error) {
+  console.error(`stopping: ${String(error)}`);
+  process.exitCode = 1;
+  shutdown.abort();
+}
+
 async function closeWriters() {
   const closing = [...writers.values()];
   writers.clear();
@@ -81,9 +98,7 @@ const stopping = once(shutdown.signal, 'abort');
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => shutdown.abort());
 // kafkajs restarts its consumer after a retriable error. After any other, exit instead of running without a consumer.
 consumer.on(consumer.events.CRASH, ({ payload }) => {
-  if (payload.restart) return;
-  process.exitCode = 1;
-  shutdown.abort();
+  if (!payload.restart) fail(payload.error);
 });
 // After a rebalance, the consumer may start from an outdated offset. New producers look up the final one.
 consumer.on(consumer.events.GROUP_JOIN, () => void closeWriters());
@@ -97,13 +112,21 @@ await consumer.run({
   autoCommit: false,
   eachBatchAutoResolve: false,
   eachBatch: async (received) => {
+    const { batch } = received;
+    const remaining = [...batch.messages];
     try {
-      await writeInvoices(received.batch);
-      received.resolveOffset(received.batch.lastOffset());
+      while (remaining.length > 0 && received.isRunning() && !received.isStale()) {
+        const part = remaining.splice(0, maxOrdersPerTransaction);
+        const lastOffset = (remaining.length > 0 ? part.at(-1)?.offset : undefined) ?? batch.lastOffset();
+        await writeInvoices(batch, part, lastOffset);
+        received.resolveOffset(lastOffset);
+        await received.heartbeat();
+      }
     } catch (error) {
       // The transaction may or may not have committed. The consumer fetches the batch again, and a new producer finds out.
-      console.error(`will retry partition ${received.batch.partition}: ${String(error)}`);
       await closeWriters();
+      if (needsOperator(error)) return fail(error);
+      console.error(`will retry partition ${batch.partition}: ${String(error)}`);
       await sleep(1_000);
     }
   },

@@ -60,6 +60,28 @@ test('each order gets one invoice despite lost commits, kills, a zombie and kill
   context.diagnostic(`${committed.length} invoices were committed, and ${written.length - committed.length} aborted`);
 });
 
+test('a backlog that exceeds a request is worked off, and an invoice that never fits stops the program', async (context) => {
+  const configs = { 'max.message.bytes': '100000' };
+  const cluster = await startCluster({ topics: { [orders]: { partitions: 1 }, [invoices]: { partitions: 1, configs } } });
+  context.after(() => cluster.stop());
+  const order = (id: string, customer: string): string => JSON.stringify({ id, customer, cents: 100 });
+  const ids = Array.from({ length: 5_000 }, (_, index) => `order-${index}`);
+  await cluster.produce(
+    orders,
+    ids.map((id) => order(id, 'ann')),
+  );
+  const pipeline = startExample('pipeline', cluster.bootstrapServers);
+  context.after(() => pipeline.stop('SIGKILL'));
+  await cluster.waitFor('the last commit', () => cluster.waitForGroup('example.invoicing', orders).then(() => true), timeoutMs);
+  const committed = (await cluster.values(invoices)).map((value) => (JSON.parse(value ?? '') as { orderId: string }).orderId);
+  assert.deepEqual(committed, ids);
+
+  await cluster.produce(orders, [order('huge', 'x'.repeat(200_000))]);
+  const { code, output } = await pipeline.whenEnded(timeoutMs);
+  assert.equal(code, 1, output);
+  assert.match(output, /stopping: .*max message size/);
+});
+
 /** Writes orders to every partition until the signal is aborted, and returns their ids. */
 async function placeOrders(cluster: TestCluster, signal: AbortSignal): Promise<string[]> {
   const ids: string[] = [];
