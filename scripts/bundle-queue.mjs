@@ -27,6 +27,13 @@ const embedZstd = {
   },
 };
 
+/** Makes the file refuse to load in a clone whose sources have changed. Anywhere else, the build scripts are not beside it. */
+const freshnessCheck = `
+if (typeof __dirname === 'string' && require('node:fs').existsSync(__dirname + '/../../../scripts/bundle-queue.mjs')) {
+  if (require('node:module').createRequire(__filename)('../../cli/bin/freshness.js').freshFiles('queue') === null)
+    throw new Error('The sources of jackdaw/queue have changed. Run any bin/jackdaw command in its clone to rebuild it.');
+}`;
+
 /** @returns {Promise<import('./stamps.mjs').Built>} */
 export async function bundleQueue() {
   const { outputFiles, metafile } = await build({
@@ -34,6 +41,7 @@ export async function bundleQueue() {
     entryPoints: ['packages/queue/src/index.ts'],
     outfile,
     plugins: [embedZstd],
+    footer: { js: freshnessCheck },
     // The codecs find the optional native CRC-32C with `createRequire`, which also accepts a path.
     define: { 'import.meta.url': '__filename' },
   });

@@ -301,7 +301,11 @@ async function buildAll() {
 
 // esbuild is written in Go. With fewer garbage collections, it needs less CPU and a little more memory.
 process.env['GOGC'] ??= '400';
-await lockBuild();
+await lockBuild().catch((error) => {
+  if (!['EACCES', 'EPERM', 'EROFS'].includes(error.code)) throw error;
+  process.stderr.write(`This user cannot write to ${root}, so its owner must run \`npm ci\` there.\n`);
+  process.exit(1);
+});
 await buildAll().catch((error) => {
   // esbuild has printed its own errors.
   if (!('errors' in error)) throw error;

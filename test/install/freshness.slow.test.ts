@@ -101,6 +101,24 @@ describe('the bundle', () => {
     await assert.rejects(clone.node('packages/cli/bin/modules.js', 'version'), { stdout: '', stderr: /NOT_BUILT/ });
   });
 
+  test('of jackdaw/queue refuses to load after an edit, until a command has rebuilt it', async () => {
+    fs.appendFileSync(clone.path('packages/queue/src/index.ts'), "export const mark = 'edited';");
+    const mark = (): Promise<string> => clone.node('-p', "require('jackdaw/queue').mark");
+    await assert.rejects(mark(), { stderr: /sources of jackdaw\/queue have changed/ });
+    await version();
+    assert.equal(await mark(), 'edited\n');
+  });
+
+  test('reports the version that it was built from, which is that of package.json', async () => {
+    const manifest = fs.readFileSync(clone.path('packages/cli/package.json'), 'utf8');
+    const built = (JSON.parse(manifest) as { version: string }).version;
+    // An older release's launcher does not rebuild, and so runs this bundle after a checkout of that release.
+    clone.write('packages/cli/package.json', manifest.replace(built, '0.1.0'));
+    const printed = await clone.node('-e', "require('./packages/cli/bin/bundle.js').loadBundle().exports.main(['--version'])");
+    clone.write('packages/cli/package.json', manifest);
+    assert.equal(printed, `jackdaw ${built}\n`);
+  });
+
   test('of a worker thread is rebuilt after an edit to a file that only the thread loads', async () => {
     fs.appendFileSync(clone.path('packages/cli/src/task-process-main.ts'), "console.log('edited thread');");
     await version();

@@ -196,6 +196,7 @@ export const subpathExports: ReadonlyMap<string, string> = new Map([
   ['@jackdaw/client/drain', 'only the planner of drains needs the metadata package'],
   ['@jackdaw/client/expression', 'the CEL library is slow to load, and only searches with an expression need it'],
   ['@jackdaw/client/openid', 'only single sign-on needs the OpenID Connect library'],
+  ['@jackdaw/client/version', 'the CLI prints its version without loading the client'],
   ['@jackdaw/client/platform', 'the broker connects to other clusters with the same sockets, whose types need node:tls'],
   ['@jackdaw/client/security', 'the broker needs JAAS, SCRAM and config providers, and not the client'],
   ['@jackdaw/log/system-files', 'commands for development clusters and tests need these few functions without the whole log'],

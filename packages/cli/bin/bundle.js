@@ -31,8 +31,10 @@ const idLength = 72;
 async function loadCli() {
   const cli = usesModules() ? await import('../dist/src/main.js') : loadFreshBundle();
   if (cli !== null) return cli;
-  process.stderr.write(`error: NOT_BUILT: this copy of jackdaw has not been built from its current sources
-hint: run \`npm ci\` in the clone. With Docker Compose, use \`docker-compose exec broker-1 jackdaw\` instead\n`);
+  const hint = existsSync(path.join(__dirname, '../../../node_modules/esbuild'))
+    ? 'fix the error above; if it names a missing package, run `npm ci` in the clone'
+    : 'run `npm ci` in the clone. With Docker Compose, use `docker-compose exec broker-1 jackdaw` instead';
+  process.stderr.write(`error: NOT_BUILT: this copy of jackdaw has not been built from its current sources\nhint: ${hint}\n`);
   process.exit(1);
 }
 

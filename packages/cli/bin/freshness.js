@@ -72,7 +72,7 @@ function quickCtimeMs(file) {
 function refreshBundle() {
   if (freshFiles('all') !== null) return true;
   if (statSync(`${root}node_modules/esbuild`, optional) === undefined) return false;
-  if (process.stderr.isTTY) process.stderr.write('Rebuilding Jackdaw, because its sources have changed.\n');
+  process.stderr.write('Rebuilding Jackdaw, because its sources have changed.\n');
   // These options are meant for the command. They could start a debugger in the build, or invalidate its code cache.
   const env = { ...process.env, NODE_OPTIONS: '', NODE_V8_COVERAGE: '' };
   const { spawnSync } = require('node:child_process');

@@ -5,9 +5,9 @@
  * `run.ts`. `main` returns the exit code instead of calling process.exit.
  */
 import { maxOf } from '@jackdaw/base';
+import { softwareVersion } from '@jackdaw/client/version';
 import { bareInvocation, completeCommand } from './invocation.ts';
 import { groups, singles } from './manifest.ts';
-import { readVersion } from './version.ts';
 
 export async function main(argv: readonly string[]): Promise<number> {
   const first = argv[0];
@@ -16,7 +16,7 @@ export async function main(argv: readonly string[]): Promise<number> {
     return first === undefined ? 2 : 0;
   }
   if (argv.length === 1 && ['--version', '-V', 'version'].includes(first)) {
-    process.stdout.write(`jackdaw ${readVersion()}\n`);
+    process.stdout.write(`jackdaw ${softwareVersion}\n`);
     return 0;
   }
   // Support `help topic create`, as git and kubectl do.

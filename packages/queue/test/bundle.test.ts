@@ -13,8 +13,12 @@ test('the bundle contains the client and the codecs, and no other part of the br
   assert.deepEqual(new Set(folders), new Set(['base', 'protocol', 'client', 'queue', 'codecs']));
 });
 
-test('import and require give the same classes, and load a single file', () => {
+test('import and require give the same classes, and load a single file besides the check that a clone is built', () => {
   const program = `import('jackdaw/queue').then(({ RejectJobError }) =>
-    console.log(RejectJobError === require('jackdaw/queue').RejectJobError, Object.keys(require.cache).length))`;
-  assert.equal(execFileSync(process.execPath, ['-e', program], { cwd: root, encoding: 'utf8', env: {} }), 'true 1\n');
+    console.log(RejectJobError === require('jackdaw/queue').RejectJobError,
+      Object.keys(require.cache).map((file) => path.basename(file)).join()))`;
+  assert.equal(
+    execFileSync(process.execPath, ['-e', program], { cwd: root, encoding: 'utf8', env: {} }),
+    'true queue.cjs,freshness.js\n',
+  );
 });

@@ -1,13 +1,13 @@
 /**
  * `jackdaw version` when it is given options. `main` handles the plain form directly.
  */
+import { softwareVersion } from '@jackdaw/client/version';
 import { defineCommand } from '../command.ts';
-import { readVersion } from '../version.ts';
 
 export const command = defineCommand({
   build: (yargs) => yargs,
   run: async (_args, context) => {
-    const version = readVersion();
+    const version = softwareVersion;
     const data = { version, node: process.version, platform: `${process.platform}-${process.arch}` };
     await context.out.sheet({
       data,

@@ -2,11 +2,11 @@
  * `jackdaw scripts run NAME ARGUMENT…`: runs the stand-in for one of Kafka's scripts. It bypasses the CLI's parser, because the
  * arguments follow Kafka's rules.
  */
+import { softwareVersion } from '@jackdaw/client/version';
 import { exitCodes, UsageError } from '../failure.ts';
 import type { GlobalArgs } from '../global-args.ts';
 import type { Selection } from '../parser.ts';
 import { run, runSelected } from '../run.ts';
-import { readVersion } from '../version.ts';
 import { ScriptArgs, type ScriptOptions } from './script-args.ts';
 import { connectScript } from './script-connect.ts';
 import { alternatives, scripts, scriptsByClass } from './script-table.ts';
@@ -51,7 +51,7 @@ async function select(name: string, argv: readonly string[]): Promise<Selection 
   const { script } = await load();
   const args = new ScriptArgs(argv, { ...script.options, ...standardOptions });
   if (args.has('help') || args.has('version')) {
-    process.stdout.write(`${args.has('help') ? helpText(name, script) : `jackdaw ${readVersion()}`}\n`);
+    process.stdout.write(`${args.has('help') ? helpText(name, script) : `jackdaw ${softwareVersion}`}\n`);
     return undefined;
   }
   return {
