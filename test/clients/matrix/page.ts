@@ -142,7 +142,8 @@ Kafka clients from 2018 to today work with Jackdaw unchanged, and most need only
 Each version below was tested against three brokers of the Jackdaw release in its row, with every compression codec,
 headers, idempotence, transactions, consumer groups, offset lookups and the admin API. The
 column *works in the newest* says which of those features work in the newest tested version of the client. The
-[client matrix](../internals/client-matrix.md) has the results of the older versions, and says what each test does.
+[client matrix](../internals/client-matrix.md) has the results of the older versions, and lists the tests for
+clients and for applications.
 `;
 
 const wrappers = `Clients that wrap librdkafka, such as Confluent.Kafka for .NET and php-rdkafka, should behave like the
@@ -181,10 +182,9 @@ which can take a minute or more. These client settings shorten [that pause](../.
 If a request can take longer than these timeouts while your cluster is healthy, choose higher values. A request that times out
 is sent again, so enable idempotence on producers to avoid duplicates.
 
-Jackdaw also prompts librdkafka clients to look up the new leaders. Each healthy broker rejects the client's next write or
-fetch with \`NOT_LEADER_OR_FOLLOWER\`, and then disconnects the client if it is a producer. The client retries without duplicating
-or reordering records, but with \`retries=0\` the rejected records fail. You still need the settings above: a client that is
-waiting only for the silent broker, such as a producer in \`flush()\`, gets no prompt, and by default waits for 60 s.
+With librdkafka, also leave \`retries\` above 0. After a machine goes silent, each healthy broker rejects the client's next write
+or fetch with \`NOT_LEADER_OR_FOLLOWER\` and disconnects producers, to make the client look up the new leaders. The client then
+retries without duplicating or reordering records.
 
 ## Idempotence with librdkafka
 
@@ -206,23 +206,20 @@ affects Apache Kafka too. No data is lost, but the application must be restarted
 bootstraps again when it believes that all are down, which can trigger the bug. That can happen during a rolling
 restart, even though only one broker is down at a time.
 
-Jackdaw works around the bug in the other common cases:
+Jackdaw works around the bug in the other common cases, in ways that you may notice:
 
-- **When a broker stops,** it stays in the metadata that librdkafka clients receive for another 60 seconds
-  (\`jackdaw.fenced.broker.listing.ms\`), which gives them time to find the new coordinator. Leaders and coordinators still
-  move at once. During that time, \`kcat -L\` counts the stopped broker, and \`list_consumer_groups\` reports an error for it.
-  \`jackdaw broker list\` and other clients show the real state.
-- **When a broker [goes silent](#when-a-machine-goes-silent),** it is removed from the metadata at once, so a producer can hang.
-  For the next 15 minutes, the transaction coordinator therefore disconnects any librdkafka producer that has not ended its
-  transaction 3 s after adding offsets, which ends the hang. A producer that was only slow reconnects, and its transaction
-  continues.
-- **The .NET client** is never shown a stopped broker, because that would crash its [group listings](#group-listings-in-net).
-  Instead, for 15 minutes after a broker stops or restarts, a .NET producer that hangs is disconnected after 3 s, as in the
-  previous case. Give \`SendOffsetsToTransaction\` a timeout of at least 10 s, so that it has time to reconnect and finish.
+- **A stopped broker stays in the metadata** that librdkafka clients receive for another 60 seconds, so that they can find the
+  new coordinator. During that time, \`kcat -L\` counts the stopped broker, and \`list_consumer_groups\` reports an error for it.
+- **A producer that seems to hang is disconnected.** This happens for 15 minutes after a broker
+  [goes silent](#when-a-machine-goes-silent), to any librdkafka producer that has not ended its transaction 3 s after adding
+  offsets. The producer reconnects, and its transaction continues.
+- **.NET producers** are disconnected in the same way after a broker stops or restarts, because they are never shown a stopped
+  broker. Give \`SendOffsetsToTransaction\` a timeout of at least 10 s, so that it has time to reconnect and finish.
 
-A producer can still hang if a stopped broker stays down for more than 60 seconds, and the producer sends no offsets in the
-first 60. So before maintenance, set \`jackdaw.fenced.broker.listing.ms\` to more than the time that the broker will be down.
-For an hour, run \`jackdaw broker config set default jackdaw.fenced.broker.listing.ms=3600000\`.
+A producer can still hang if it sends no offsets during those 60 seconds and the broker stays down. So before maintenance, keep
+stopped brokers in the metadata for longer than you expect one to be down. For an hour, run
+\`jackdaw broker config set default jackdaw.fenced.broker.listing.ms=3600000\`. Afterwards, restore the default with
+\`jackdaw broker config unset default jackdaw.fenced.broker.listing.ms\`.
 
 The brokers recognize librdkafka by the text \`rdkafka\` in \`client.software.name\` or \`client.software.version\`. If you
 override both, keep that text in one of them.
@@ -233,16 +230,11 @@ If a broker does not respond to \`ListConsumerGroupsAsync\`, Confluent.Kafka 2.1
 **Call \`GetMetadata\` before each listing**, so that the client does not send the request to a broker that has stopped. Otherwise
 it uses its cached list of brokers, which an admin client refreshes only every five minutes, or when it has lost all connections.
 
-Jackdaw reduces the risk in two ways:
+Even with that call, the process can crash if a broker goes silent, or stops during the listing.
 
-- It removes a stopped broker at once from the metadata that it sends to .NET clients. It recognizes them by the software name
-  \`confluent-kafka-dotnet\`, so do not override that name.
-- When a broker leaves or returns, the brokers close the connections on which a .NET client has listed groups. The client then
-  bootstraps again, which refreshes its cache. Its error handler may see \`Local_AllBrokersDown\`.
-
-Call \`GetMetadata\` anyway, because the brokers cannot make a client refresh its cache if it has not listed groups since it last
-connected, or if it has \`metadata.recovery.strategy=none\`. Even with that call, the process can crash if a broker goes silent,
-or stops during the listing.
+When a broker leaves or returns, Jackdaw closes the connections on which a .NET client has listed groups, to make the client
+refresh that list. Its error handler may then see \`Local_AllBrokersDown\`. Jackdaw recognizes .NET clients by their
+\`client.software.name\`, \`confluent-kafka-dotnet\`, so do not override it.
 `;
 
 const matrixIntroduction = `# The client matrix
