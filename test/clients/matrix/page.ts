@@ -139,16 +139,16 @@ const introduction = `# Clients
 Kafka clients from 2018 to today work with Jackdaw unchanged, and most need only the bootstrap servers.
 [Getting started](getting-started.md) has programs in Node.js, Python and Java.
 
-Each version below was tested against three brokers of the Jackdaw release in its row, with every compression codec,
-headers, idempotence, transactions, consumer groups, offset lookups and the admin API. The
-column *works in the newest* says which of those features work in the newest tested version of the client. The
+Each version below was tested against three brokers of the Jackdaw release in its row. The column *works in the newest*
+describes the client's newest tested version. There, *everything* means every compression codec, headers, idempotence,
+transactions, consumer groups, offset lookups and the admin API. The
 [client matrix](../internals/client-matrix.md) has the results of the older versions, and lists the tests for
 clients and for applications.
 `;
 
 const wrappers = `Clients that wrap librdkafka, such as Confluent.Kafka for .NET and php-rdkafka, should behave like the
-confluent-kafka release that has the same version of librdkafka. From 1.0 on, Confluent.Kafka has the same minor version as
-its librdkafka. PHP, C and C++ programs use the librdkafka that is installed on the system.
+release of Python's confluent-kafka that has the same version of librdkafka. From 1.0 on, Confluent.Kafka has the same minor
+version as its librdkafka. PHP, C and C++ programs use the librdkafka that is installed on the system.
 `;
 
 const settings = `## Settings to change
@@ -175,12 +175,13 @@ which can take a minute or more. These client settings shorten [that pause](../.
 - **Java:** \`request.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
 - **librdkafka:** \`socket.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
 - **kafkajs:** \`requestTimeout: 5000\` on the client, \`metadataMaxAge: 3000\` on producers and consumers, and
-  \`maxWaitTimeInMs: 1000\` on consumers. It needs \`metadataMaxAge\` because a timeout does not make it look for a new leader.
+  \`maxWaitTimeInMs: 1000\` on consumers. A timeout does not make kafkajs look for a new leader, but \`metadataMaxAge\` does.
 - **franz-go:** \`RequestTimeoutOverhead\` and \`DialTimeout\` of 2 s, \`ProduceRequestTimeout\` of 3 s, and \`FetchMaxWait\` and
   \`MetadataMinAge\` of 1 s.
 
 If a request can take longer than these timeouts while your cluster is healthy, choose higher values. A request that times out
-is sent again, so enable idempotence on producers to avoid duplicates.
+is sent again, so enable idempotence on producers to avoid duplicates. librdkafka needs
+[more than that](#idempotence-with-librdkafka).
 
 With librdkafka, also leave \`retries\` above 0. After a machine goes silent, each healthy broker rejects the client's next write
 or fetch with \`NOT_LEADER_OR_FOLLOWER\` and disconnects producers, to make the client look up the new leaders. The client then
@@ -208,16 +209,16 @@ restart, even though only one broker is down at a time.
 
 Jackdaw works around the bug in the other common cases, in ways that you may notice:
 
-- **A stopped broker stays in the metadata** that librdkafka clients receive for another 60 seconds, so that they can find the
-  new coordinator. During that time, \`kcat -L\` counts the stopped broker, and \`list_consumer_groups\` reports an error for it.
-- **A producer that seems to hang is disconnected.** This happens for 15 minutes after a broker
-  [goes silent](#when-a-machine-goes-silent), to any librdkafka producer that has not ended its transaction 3 s after adding
-  offsets. The producer reconnects, and its transaction continues.
-- **.NET producers** are disconnected in the same way after a broker stops or restarts, because they are never shown a stopped
-  broker. Give \`SendOffsetsToTransaction\` a timeout of at least 10 s, so that it has time to reconnect and finish.
+- **A broker stays in the metadata for 60 seconds after it stops**, for all librdkafka clients except .NET's. During that time,
+  \`kcat -L\` counts the stopped broker, and \`list_consumer_groups\` reports an error for it.
+- **A producer that seems to hang is disconnected.** In the 15 minutes after a broker
+  [goes silent](#when-a-machine-goes-silent), Jackdaw disconnects any librdkafka producer that has not ended its transaction 3 s
+  after calling \`send_offsets_to_transaction\`. The producer reconnects, and its transaction continues.
+- **.NET producers** are also disconnected in that way after a broker stops or restarts.
+  Give \`SendOffsetsToTransaction\` a timeout of at least 10 s, so that it has time to reconnect and finish.
 
-A producer can still hang if it sends no offsets during those 60 seconds and the broker stays down. So before maintenance, keep
-stopped brokers in the metadata for longer than you expect one to be down. For an hour, run
+A producer can still hang if it sends no offsets in the 60 seconds after a broker stops, and that broker stays down. So before
+maintenance, make that period longer than the downtime that you expect. To set it to an hour, run
 \`jackdaw broker config set default jackdaw.fenced.broker.listing.ms=3600000\`. Afterwards, restore the default with
 \`jackdaw broker config unset default jackdaw.fenced.broker.listing.ms\`.
 
@@ -226,15 +227,14 @@ override both, keep that text in one of them.
 
 ## Group listings in .NET
 
-If a broker does not respond to \`ListConsumerGroupsAsync\`, Confluent.Kafka 2.15 frees the error twice, which kills the process.
+If a broker does not respond to \`ListConsumerGroupsAsync\`, a memory bug in Confluent.Kafka 2.15 kills your process.
 **Call \`GetMetadata\` before each listing**, so that the client does not send the request to a broker that has stopped. Otherwise
-it uses its cached list of brokers, which an admin client refreshes only every five minutes, or when it has lost all connections.
-
-Even with that call, the process can crash if a broker goes silent, or stops during the listing.
+the client uses a cached list of brokers, which can be five minutes old. Even with that call, the process can crash if a broker
+goes silent, or stops during the listing.
 
 When a broker leaves or returns, Jackdaw closes the connections on which a .NET client has listed groups, to make the client
-refresh that list. Its error handler may then see \`Local_AllBrokersDown\`. Jackdaw recognizes .NET clients by their
-\`client.software.name\`, \`confluent-kafka-dotnet\`, so do not override it.
+refresh its list of brokers. Your error handler may then see \`Local_AllBrokersDown\` although the cluster is up. Jackdaw
+recognizes .NET clients by their \`client.software.name\`, \`confluent-kafka-dotnet\`, so do not override it.
 `;
 
 const matrixIntroduction = `# The client matrix
