@@ -159,8 +159,11 @@ test('a reassignment survives failures of its target, leader and controller, and
     await leader.start();
     assert.equal((await listReassignments(client)).length, partitions, 'the limit holds them back');
     await begin(client, [{ topic: 'orders', partition: 0, replicas: null }]);
-    const calledOff = (await client.topic('orders', { isFresh: true })).partitions[0];
-    assert.deepEqual(calledOff?.replicas.toSorted(), [1, 2, 3]);
+    // The broker that serves the metadata may not have applied the cancellation yet.
+    await cluster.waitFor('the original replicas', async () => {
+      const calledOff = (await client.topic('orders', { isFresh: true })).partitions[0];
+      return calledOff?.replicas.toSorted().join() === '1,2,3';
+    });
     await setRate(null);
     await untilMoved(cluster);
     await cluster.waitForIsr('orders', 3);
