@@ -1,7 +1,7 @@
 /** Tests consumer and share groups in the console API: lag, members, and offset resets with a preview. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { alterConfigs, commitOffsets, GroupConsumer, ShareConsumer } from '@jackdaw/client';
+import { alterConfigs, alterShareOffsets, commitOffsets, GroupConsumer, ShareConsumer } from '@jackdaw/client';
 import type { GroupDetail, GroupRow, OffsetChange, Page, TopicDetail } from '@jackdaw/console';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from './api-client.ts';
@@ -177,6 +177,15 @@ test('a share group shows record owners, delivery counts and its dead-letter top
   };
   await cluster.waitFor('its place among the groups', isSorted);
   await worker.close();
+});
+
+test('a share group has a page as soon as it exists', async () => {
+  const client = await cluster.client();
+  for (const groupId of ['new-1', 'new-2', 'new-3']) {
+    await api.get('/groups');
+    await alterShareOffsets(client, groupId, [{ topic: 'orders', partition: 0, offset: 0 }]);
+    assert.equal((await api.get<GroupDetail>(`/groups/${groupId}`)).isShare, true);
+  }
 });
 
 test('a share group shows that it is ordered by key, and can be paused and resumed', async () => {

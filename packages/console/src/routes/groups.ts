@@ -198,8 +198,9 @@ async function detailOf(call: Call): Promise<BasicDetail> {
   if (!rights.authorize('GROUP', id, 'DESCRIBE'))
     throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `not authorized to describe group ${id}`);
   await stats.whenListed();
+  // A new group is not in the statistics yet, so only its coordinator knows its type.
   const shared =
-    stats.groups.get(id)?.isShare === true ? await withClient((cluster) => shareGroupOf(cluster, id, stats.topics)) : null;
+    stats.groups.get(id)?.isShare !== false ? await withClient((cluster) => shareGroupOf(cluster, id, stats.topics)) : null;
   const listed = new VisibleLag(call);
   if (shared !== null) {
     const share = await shareDetailOf(call, listed);
