@@ -40,6 +40,8 @@ class StepRunner {
   readonly #variables: Map<string, string>;
   readonly #login: Login = { authorization: `Basic ${btoa('boss:secret-password')}`, cookie: '' };
   readonly #processes: TestProcess[] = [];
+  /** The earlier steps that failed unexpectedly. One of them is the likely cause if a later step times out. */
+  readonly #failures: string[] = [];
 
   constructor(build: string, ports: readonly number[]) {
     this.#build = build;
@@ -66,10 +68,12 @@ class StepRunner {
       }));
       return isSuccess(outcome) && awaited?.test(outcome.output) !== false;
     };
-    const lastSeen = (): string => JSON.stringify([outcome, ...this.#processes.map(({ output }) => output.slice(-500))]);
+    const lastSeen = (): string =>
+      JSON.stringify([outcome, ...this.#failures, ...this.#processes.map(({ output }) => output.slice(-500))]);
     await (awaited === null ? attempt() : until(`${this.#build}: ${text}`, attempt, { timeoutMs, intervalMs: 250, lastSeen }));
     for (const [, name = '', value = ''] of outcome.output.matchAll(/"(\w+)":"([^"]+)"/g)) this.#variables.set(name, value);
     const isAsExpected = isSuccess(outcome) !== isFailure && !outcome.errors.includes('unknown command');
+    if (!isAsExpected) this.#failures.push(`${text}: ${(outcome.errors || outcome.output).slice(0, 300)}`);
     const output = awaited === null ? this.#portable(outcome.output) : '';
     return { ...outcome, step: `${kind} ${text}`, output, isAsExpected, isTimingDependent };
   }
