@@ -18,7 +18,7 @@ export const moveRows: readonly FaultRow[] = [
   {
     name: 'move-kill',
     family: 'process',
-    fault: 'partitions leave a broker each restart broker 2 to all, and a broker is killed under both moves',
+    fault: 'each partition loses a replica and gets it back, and a broker is killed during both moves',
     expected: 'nothing acknowledged is lost, moved, changed, repeated or reordered; every move ends; gap p50 ≤ 2 s',
     statements: ['A24', 'A14', 'A19', 'A20', 'A21', 'F13'],
     cycles: 10,
