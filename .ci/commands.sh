@@ -16,6 +16,11 @@ program() {
   exec node "$@"
 }
 
+at_low_priority() {
+  renice -n 19 -p $$ >/dev/null
+  "$@"
+}
+
 can_install() { [[ $(id -u) == 0 ]] && command -v apt-get >/dev/null; }
 
 apt_install() {

@@ -14,13 +14,13 @@ step "npm ci" 10 npm ci --no-audit --no-fund --engine-strict
 step "build" 5 npm run --silent build
 
 suite gate 'must pass before a change lands'
-# The upgrade spends most of its time building the old release on one core. The steps beside it have no timing to disturb.
-background_step "upgrade from 0.6.0" 10 bash test/upgrade/run.sh b96b048f
-step "lint and format" 5 npm run --silent lint
-step "simulator: a few seeds" 5 program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
+# The simulator uses the CPU time that the steps beside it leave idle. The upgrade spends most of its time on one core.
+background_step "simulator: a few seeds" 20 at_low_priority program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
+background_step "lint and format" 5 npm run --silent lint
+step "upgrade from 0.6.0" 10 bash test/upgrade/run.sh b96b048f
 step "the newest Node" 4 bash test/install/newest-node.sh
-await_background_steps
 step "tests" 15 npm test
+await_background_steps
 step "faults: a killed leader and controller" 4 program $faults --only kill-leader,kill-controller --cycles 1 --seed 1 --slack 3
 
 suite slow 'test files that are too slow for npm test'
