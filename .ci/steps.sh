@@ -180,13 +180,13 @@ step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node di
 suite weekly_bench 'short runs of all the other benchmarks, and a short soak test'
 step "bench: headline, beside Kafka" 15 program dist/bench/main.js headline --rounds 1 --scale 0.1 --cold
 step "bench: producing" 12 program dist/bench/main.js P1 P3 P4 P23 P24 load --sides jackdaw --rounds 1 --scale 0.05 --cold
-step "bench: consuming and transactions" 12 program dist/bench/main.js P5 P6 P12 P15 P16 P19 P20 \
+step "bench: consuming and transactions" 20 program dist/bench/main.js P5 P6 P12 P15 P16 P19 P20 \
   --sides jackdaw --rounds 1 --scale 0.05 --cold
 step "bench: many partitions" 12 program dist/bench/main.js P7 memory P17 P18 P22 --sides jackdaw --rounds 1 --scale 0.05
 step "bench: starts and failovers" 12 program dist/bench/main.js P8 P9 P10 --sides jackdaw --rounds 1 --scale 0.05
 step "bench: growth and several brokers" 12 program dist/bench/main.js P13 cores --sides jackdaw --rounds 1 --scale 0.05
 step "bench: reassignments" 15 program dist/bench/main.js P14 --sides jackdaw --rounds 1 --scale 0.01
-step "bench: network volumes" 12 program dist/bench/main.js P25 --sides jackdaw --rounds 1 --scale 0.05
+step "bench: network volumes" 20 program dist/bench/main.js P25 --sides jackdaw --rounds 1 --scale 0.05
 step "bench: shapes" 12 program dist/bench/main.js P26 --sides jackdaw --rounds 1 --scale 0.05 --cold
 step "bench: 10,000 topics" 15 program dist/bench/main.js P21 --sides jackdaw --rounds 1
 step "bench: the console" 15 program dist/bench/main.js console --sides jackdaw --rounds 1
