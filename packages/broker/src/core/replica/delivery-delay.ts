@@ -25,6 +25,8 @@ export interface DeliveryDelayOptions {
 interface ActiveDelay {
   readonly end: DelayedEnd;
   readonly search: DueSearch;
+  /** Starts writing a due offset to disk. */
+  readonly store: (dueOffset: Offset) => void;
   /** Makes the callbacks of pending writes do nothing. */
   readonly abort: () => void;
 }
@@ -112,6 +114,8 @@ export class DeliveryDelay implements Visibility {
     this.#recordExposedEnd();
     for (const ends of this.#exposed.initialEnds(highWatermark)) active.end.learn(ends);
     this.#active = active;
+    // A due offset from before the delay was last removed may not have reached the leader. Followers report it after a write.
+    if (active.end.dueOffset > 0) active.store(active.end.dueOffset);
     active.search.setDelay(delayMs);
     this.#takeRole(active, leader?.isHighWatermarkReady === true ? highWatermark : undefined);
   }
@@ -120,13 +124,14 @@ export class DeliveryDelay implements Visibility {
     const partition = this.#partition;
     const { clock, timers, dueOffsets } = this.#options;
     let isAborted = false;
+    const store = (dueOffset: Offset): void =>
+      dueOffsets.set(partition, dueOffset, (storedOffset) => {
+        if (!isAborted) this.#onStored(end, storedOffset);
+      });
     const end: DelayedEnd = new DelayedEnd({
       replica: delayedReplicaOf(partition),
       storedDueOffset: dueOffsets.get(partition),
-      store: (dueOffset) =>
-        dueOffsets.set(partition, dueOffset, (storedOffset) => {
-          if (!isAborted) this.#onStored(end, storedOffset);
-        }),
+      store,
       onVisible: () => partition.notifyHighWatermark(),
     });
     const onFound = (leader: PartitionLeader, dueOffset: Offset): void => {
@@ -136,7 +141,7 @@ export class DeliveryDelay implements Visibility {
     };
     const maxDueOffset = (): Offset => (this.#options.isMirrored(partition.topicName) ? this.#sourceVisibleEnd : Infinity);
     const search = new DueSearch({ partition, end, clock, timers, maxDueOffset, onFound });
-    return { end, search, abort: () => void (isAborted = true) };
+    return { end, search, store, abort: () => void (isAborted = true) };
   }
 
   #takeRole({ end, search }: ActiveDelay, inherited?: Offset): void {
