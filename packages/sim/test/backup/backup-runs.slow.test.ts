@@ -14,7 +14,7 @@ test('H9: a compacted topic is exact although it is compacted during slow upload
 });
 
 test('the backup follows an uncleanly elected leader', async () => {
-  assert.equal((await run(1, ['elect a stale replica'])).failure, null);
+  assert.equal((await run(3, ['elect a stale replica'])).failure, null);
 });
 
 test('a former backup leader, lost responses and late writes are harmless', async () => {
