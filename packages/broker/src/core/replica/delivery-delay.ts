@@ -114,7 +114,8 @@ export class DeliveryDelay implements Visibility {
     this.#recordExposedEnd();
     for (const ends of this.#exposed.initialEnds(highWatermark)) active.end.learn(ends);
     this.#active = active;
-    // A due offset from before the delay was last removed may not have reached the leader. Followers report it after a write.
+    // A follower reports its due offset to the leader when it has written it. Removing the delay cancels that report, so
+    // write the offset again. Otherwise the follower of an idle partition would stay out of the ISR.
     if (active.end.dueOffset > 0) active.store(active.end.dueOffset);
     active.search.setDelay(delayMs);
     this.#takeRole(active, leader?.isHighWatermarkReady === true ? highWatermark : undefined);
