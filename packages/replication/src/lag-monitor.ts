@@ -23,6 +23,8 @@ export interface WriteSample {
   readonly startMs: number;
   /** The leader comes first. */
   readonly replicas: readonly SampledReplica[];
+  /** Whether a replica had stored none of the partition's records yet. */
+  readonly isFirstWrite: boolean;
   /** `awaited`: the high watermark waits for the replica. `sidelined`: the replica is timed only to see whether it recovers. */
   readonly roleOf: (brokerId: NodeId, nowMs: number) => 'awaited' | 'sidelined' | 'none';
   /** Whether a client waits for the commit. With `acks=1`, nothing stops a producer from outrunning a healthy follower. */
@@ -57,6 +59,11 @@ interface DiskHistory {
 export const lagWindowMs = 1_000;
 /** A replica has stalled after this long without progress. A large push over a saturated link can take a second. */
 const minStallMs = 1_500;
+/**
+ * How long a new partition may keep its replicas' disks busy. A log needs six fsyncs until its first write is stored, a small
+ * network volume takes 4 ms for each, and a follower also has the new partitions of other leaders.
+ */
+const firstWriteCostMs = 100;
 const samplesPerWindow = 200;
 /** How many times longer than the other replicas a lagging one takes. */
 const lagFactor = 4;
@@ -83,6 +90,8 @@ export class LagMonitor {
   readonly #progressMs = new Map<string, number>();
   readonly #openingBrokers = new Set<NodeId>();
   readonly #histories = new Map<string, DiskHistory>();
+  /** When healthy replicas will have stored the first writes to all new partitions. */
+  #firstWritesDueMs = Number.NEGATIVE_INFINITY;
   #offers = 0;
   #sampledShare = 1;
   #phase = 0;
@@ -114,6 +123,14 @@ export class LagMonitor {
   /** Called when a follower starts to fetch a partition. It may be opening thousands, so its lag in the others proves little. */
   onFetchOpened(brokerId: NodeId): void {
     this.#openingBrokers.add(brokerId);
+  }
+
+  /**
+   * Called for the first append to a new partition. Each broker works through the first writes of a large topic in its own order,
+   * so a healthy follower may store none of this leader's for many seconds.
+   */
+  onFirstWrite(nowMs: number): void {
+    this.#firstWritesDueMs = Math.max(this.#firstWritesDueMs, nowMs) + firstWriteCostMs;
   }
 
   /** Drops the current samples, because this process was paused while they were timed. */
@@ -178,7 +195,8 @@ export class LagMonitor {
     if (!exceeds(fastestMs, window.diskLagMs))
       return replica.waitMs === null ? null : { brokerId, level: lagLevels.none, lagMs: 0 };
     const lag = { brokerId, lagMs: Math.min(Math.round(waitMs - fastestMs), 2 ** 31 - 1) };
-    if (this.#openingBrokers.has(brokerId)) return { ...lag, level: lagLevels.behind };
+    const mayBeQueued = sample.isFirstWrite && window.nowMs < this.#firstWritesDueMs;
+    if (mayBeQueued || this.#openingBrokers.has(brokerId)) return { ...lag, level: lagLevels.behind };
     if (!this.#progressMs.has(disk) && replica.waitMs === null && exceeds(fastestMs, Math.max(minStallMs, window.lagMs))) {
       return { ...lag, level: lagLevels.stalled };
     }

@@ -28,6 +28,7 @@ export class WriteSampler {
 
   onLogEnd(logEndOffset: Offset, nowMs: number): void {
     if (logEndOffset === this.#logEndOffset) return;
+    if (this.#logEndOffset === 0) this.#monitor.onFirstWrite(nowMs);
     this.#logEndOffset = logEndOffset;
     this.#appendedMs = nowMs;
     if (nowMs - this.#offeredMs < minIntervalMs || this.#openSample() !== null) return;
@@ -63,7 +64,8 @@ export class WriteSampler {
       .filter(({ brokerId }) => roleOf(brokerId, nowMs) !== 'none')
       .map((replica) => ({ ...replica, waitMs: replica.durableOffset >= endOffset ? 0 : null }));
     if (replicas.length < 2 || replicas.every(({ waitMs }) => waitMs !== null)) return;
-    this.#sample = { endOffset, startMs: nowMs, replicas, roleOf, hasWaiter: false };
+    const isFirstWrite = replicas.some(({ durableOffset }) => durableOffset === 0);
+    this.#sample = { endOffset, startMs: nowMs, replicas, isFirstWrite, roleOf, hasWaiter: false };
     this.#monitor.begin(this.#sample);
   }
 }

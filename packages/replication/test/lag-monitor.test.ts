@@ -82,6 +82,22 @@ test('a hung write is found although it was not sampled and no other follows it'
   assert.deepEqual(reportsOf(load), ['3 behind', '3 stalled']);
 });
 
+test('the first writes to a large topic may queue for seconds on a healthy follower', () => {
+  const topicOf = (partitions: number, waitsMs: number[]): Load => ({
+    waitsMs: () => Array.from({ length: partitions }, () => waitsMs),
+    isWritten: (ms) => ms === 0,
+    seconds: 20,
+  });
+  assert.deepEqual(reportsOf(topicOf(100, [10, 10, 8_000])), ['3 behind']);
+  assert.deepEqual(reportsOf(topicOf(100, [10, 10, Infinity])), ['3 behind', '3 stalled']);
+  assert.deepEqual(reportsOf({ ...topicOf(4, [10, 10, Infinity]), seconds: 4 }), ['3 late', '3 stalled']);
+});
+
+test('a follower that stops is found at once in the partitions that it had been storing, although they are new', () => {
+  const waitsMs = (ms: number): number[][] => Array.from({ length: 100 }, () => (ms === 0 ? fast : [10, 10, Infinity]));
+  assert.ok(reportsOf({ waitsMs, isWritten: (ms) => ms === 0 || ms === 200, seconds: 4 }).includes('3 stalled'));
+});
+
 test('no replica lags if all are slow', () => {
   assert.deepEqual(reportsOf({ waitsMs: () => [[2_000, 600, 1_200]], isWritten: (ms) => ms % 2_000 === 0, seconds: 20 }), []);
 });
