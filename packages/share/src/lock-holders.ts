@@ -16,6 +16,8 @@ export class LockHolders {
   /** Each holder, and whether the write that added it has completed. */
   readonly #members: Map<string, boolean>;
   readonly #awaited: Set<string>;
+  /** For each holder whose share session has ended, the time by which it must have reconnected. */
+  readonly #reconnectByMs = new Map<string, number>();
   readonly #deadlineMs: number;
 
   constructor(stored: readonly string[], nowMs: number) {
@@ -56,6 +58,14 @@ export class LockHolders {
     if (this.#members.has(memberId)) this.#members.set(memberId, true);
   }
 
+  onSessionEnded(memberId: string, reconnectByMs: number): void {
+    if (this.#members.has(memberId)) this.#reconnectByMs.set(memberId, reconnectByMs);
+  }
+
+  isReconnecting(memberId: string, nowMs: number): boolean {
+    return nowMs < (this.#reconnectByMs.get(memberId) ?? -Infinity);
+  }
+
   /** Returns true if this ends the wait. */
   checkIn(memberId: string): boolean {
     return this.#awaited.delete(memberId) && this.#awaited.size === 0;
@@ -69,6 +79,7 @@ export class LockHolders {
   prune(isPresent: (memberId: string) => boolean): boolean {
     const { size } = this.#members;
     for (const id of this.#members.keys()) if (!this.#awaited.has(id) && !isPresent(id)) this.#members.delete(id);
+    for (const id of this.#reconnectByMs.keys()) if (!this.#members.has(id)) this.#reconnectByMs.delete(id);
     return this.#members.size < size;
   }
 }

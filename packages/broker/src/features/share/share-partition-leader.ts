@@ -338,14 +338,19 @@ export class SharePartitionLeader implements LeaderTask {
     { isCheckIn, ...request }: Omit<LockRequest, 'nowMs' | 'maxOffset'> & { readonly isCheckIn: boolean },
     owner: string,
   ): Promise<readonly ShareLockResult[] | ErrorCode> {
-    const { clock, charges } = this.#options;
+    const { clock, charges, hasSession } = this.#options;
+    const { memberId } = request;
     return this.#whenLoaded(async (state, visibleEnd) => {
+      const nowMs = clock.monotonicMs();
       const maxOffset = charges.roomFor(owner) > 0 ? visibleEnd : state.endOffset;
-      const outcome = state.updateLocks({ ...request, maxOffset, nowMs: clock.monotonicMs() });
+      const outcome = state.updateLocks({ ...request, maxOffset, nowMs });
       if (isError(outcome)) return outcome;
+      // Check-ins have their own connection, so a crashed worker's last one can arrive after its session has ended.
+      const mayHaveCrashed = this.#holders.isReconnecting(memberId, nowMs) && !hasSession(memberId);
+      if (mayHaveCrashed) state.shortenLocks(memberId, nowMs + reconnectMs);
       this.#charge();
       this.#setTimer();
-      if (isCheckIn && this.#holders.checkIn(request.memberId)) this.#wake();
+      if (isCheckIn && this.#holders.checkIn(memberId)) this.#wake();
       const errorCode = outcome.write === null ? ErrorCode.NONE : await this.#write(outcome.write);
       return errorCode === ErrorCode.NONE ? outcome.results : errorCode;
     });
@@ -387,6 +392,7 @@ export class SharePartitionLeader implements LeaderTask {
   async release(memberId: string): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs();
     const mayReconnect = this.#holders.has(memberId) && this.#options.config().isRenewEnabled;
+    if (mayReconnect) this.#holders.onSessionEnded(memberId, nowMs + reconnectMs);
     if (mayReconnect || this.#jobs.isQueue) {
       // A job's lock always ends in `#tick`, which reads its settings. A tick in progress must not see this lock as expired.
       this.state?.shortenLocks(memberId, nowMs + (mayReconnect ? reconnectMs : 1));

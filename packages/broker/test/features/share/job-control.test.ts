@@ -83,6 +83,32 @@ it('a worker whose connection closes keeps the jobs with which it checks in, and
   assert.deepEqual(await statesOf(0, 1), ['running', 'waiting']);
 });
 
+for (const { worker, checkInsMs, reconnects, keptMs } of [
+  { worker: 'has crashed with a check-in in flight', checkInsMs: [0], reconnects: false, keptMs: 3_000 },
+  { worker: 'opens a new session', checkInsMs: [0], reconnects: true, keptMs: 30_000 },
+  { worker: 'is too busy to fetch, but keeps checking in', checkInsMs: [1_000, 1_000, 1_000], reconnects: false, keptMs: 30_000 },
+]) {
+  it(`a disconnected worker that ${worker} keeps its job for ${keptMs} ms after its last check-in`, async () => {
+    const { broker, leader, advance, join, statesOf } = startQueue({ recordLockDurationMs: 30_000 });
+    const member = await join('node');
+    await member.take({ keepsLocks: true });
+    await advance(0);
+    broker.produce(1);
+    assert.deepEqual(await member.take({ keepsLocks: true }), [[0, 0]]);
+    member.connection.close();
+    if (reconnects) await join('node');
+    const updates = [{ offset: 0, deliveryCount: 1, type: 4 }];
+    for (const ms of checkInsMs) {
+      await advance(ms);
+      await leader().updateLocks({ memberId: 'node', previousMemberId: null, isCheckIn: true, updates }, 'alice');
+    }
+    await advance(keptMs - 1);
+    assert.deepEqual(await statesOf(0), ['running']);
+    await advance(1);
+    assert.deepEqual(await statesOf(0), ['waiting']);
+  });
+}
+
 it('the rate limit outlasts its members, and wakes a waiting fetch', async () => {
   const { broker, advance, join } = startQueue({ deliverySpacingMs: 60_000 });
   broker.produce(10);
