@@ -10,9 +10,9 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { build } from 'esbuild';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { bundle, idLength } from '../packages/cli/bin/bundle.js';
+import { bundle, codeCache, idLength, readCache } from '../packages/cli/bin/bundle.js';
 import { compiledPath } from '../packages/cli/bin/freshness.js';
 import { bundleQueue } from './bundle-queue.mjs';
 import { writeDeclarations } from './declarations.mjs';
@@ -288,6 +288,8 @@ function part(name, buildIt) {
 async function buildAll() {
   const forModules = Promise.all([part('pages', bundlePages), part('threads', bundleThreads), part('queue', bundleQueue)]);
   if (process.argv.includes('--without-cli')) return void (await forModules);
+  // Only the Node.js release that made a code cache can use it. Removing another release's cache makes the CLI's part stale.
+  if (existsSync(bundle) && readCache(readFileSync(bundle, 'latin1')) === undefined) rmSync(codeCache, { force: true });
   const parts = await Promise.all([forModules, part('cli', () => bundleCli(forModules)), part('types', writeDeclarations)]);
   const files = [...parts[0].flat(), ...parts[1], ...parts[2], stamped('packages/schemas/NOTICE')];
   const licenses = 'packages/cli/dist/licenses.txt';

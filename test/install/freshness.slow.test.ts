@@ -65,6 +65,15 @@ describe('the bundle', () => {
     await clone.run('git', ['add', main]);
   });
 
+  test('gets a new code cache from a build with another release of Node.js', async () => {
+    const isCached = (): Promise<string> => clone.node('-p', "require('./packages/cli/bin/bundle.js').loadBundle().isCached");
+    clone.write('other-node.cjs', "Object.defineProperty(process, 'version', { value: 'v20.0.0' });");
+    await clone.run(process.execPath, ['scripts/bundle.mjs'], { NODE_OPTIONS: '--require ./other-node.cjs' });
+    assert.equal(await isCached(), 'false\n');
+    await clone.node('scripts/bundle.mjs');
+    assert.equal(await isCached(), 'true\n');
+  });
+
   test('is rebuilt once after an edit, even if several commands start at once and a killed build left its lock', async () => {
     clone.write('packages/cli/dist/stamps/lock', await clone.node('-p', 'process.pid'));
     clone.write(added, "console.log('first');");

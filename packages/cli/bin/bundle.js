@@ -110,4 +110,4 @@ function readCache(source) {
   return undefined;
 }
 
-module.exports = { bundle, codeCache, idLength, loadBundle, loadCli, loadFreshBundle };
+module.exports = { bundle, codeCache, idLength, loadBundle, loadCli, loadFreshBundle, readCache };
