@@ -161,7 +161,7 @@ const settings = `## Settings to change
   records, because its retry skips the brokers that have already responded, even if one of them is the new leader.
 - With @platformatic/kafka, add \`producerId: -1n\` and \`producerEpoch: -1\` to the options of a transactional producer.
   Otherwise it fails with \`PRODUCER_FENCED\` when your program restarts with the same transactional id, on Apache Kafka too.
-  For \`read_committed\` consumers, use version 2.15 of the library, because 1.35 can deliver aborted records to them.
+- With @platformatic/kafka, use version 2.15 for \`read_committed\` consumers, because 1.35 can deliver aborted records to them.
 - With sarama, set \`Config.Version\` to \`V0_11_0_0\` or later.
 - With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason
   [below](#transactions-with-librdkafka).
@@ -180,8 +180,8 @@ which can take a minute or more. These client settings shorten [that pause](../.
   \`MetadataMinAge\` of 1 s.
 
 If a request can take longer than these timeouts while your cluster is healthy, choose higher values. A request that times out
-is sent again, so enable idempotence on producers to avoid duplicates. librdkafka needs
-[more than that](#idempotence-with-librdkafka).
+is sent again, so enable idempotence on producers to avoid duplicates. With librdkafka, idempotence alone
+[does not rule them out](#idempotence-with-librdkafka).
 
 With librdkafka, also leave \`retries\` above 0. After a machine goes silent, each healthy broker rejects the client's next write
 or fetch with \`NOT_LEADER_OR_FOLLOWER\` and disconnects producers, to make the client look up the new leaders. The client then
@@ -214,11 +214,11 @@ Jackdaw works around the bug in the other common cases, in ways that you may not
 - **A producer that seems to hang is disconnected.** In the 15 minutes after a broker
   [goes silent](#when-a-machine-goes-silent), Jackdaw disconnects any librdkafka producer that has not ended its transaction 3 s
   after calling \`send_offsets_to_transaction\`. The producer reconnects, and its transaction continues.
-- **.NET producers** are also disconnected in that way after a broker stops or restarts.
+- **A .NET producer that seems to hang is disconnected after a broker stops or restarts, too.**
   Give \`SendOffsetsToTransaction\` a timeout of at least 10 s, so that it has time to reconnect and finish.
 
-A producer can still hang if it sends no offsets in the 60 seconds after a broker stops, and that broker stays down. So before
-maintenance, make that period longer than the downtime that you expect. To set it to an hour, run
+A producer can still hang if a broker stays down, and the producer sends no offsets in the 60 seconds for which that broker stays
+in the metadata. So before maintenance, keep stopped brokers listed for longer than the downtime that you expect. For an hour, run
 \`jackdaw broker config set default jackdaw.fenced.broker.listing.ms=3600000\`. Afterwards, restore the default with
 \`jackdaw broker config unset default jackdaw.fenced.broker.listing.ms\`.
 
