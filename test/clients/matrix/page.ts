@@ -184,8 +184,8 @@ is sent again, so enable idempotence on producers to avoid duplicates. With libr
 [does not rule them out](#idempotence-with-librdkafka).
 
 With librdkafka, also leave \`retries\` above 0. After a machine goes silent, each healthy broker rejects the client's next write
-or fetch with \`NOT_LEADER_OR_FOLLOWER\` and disconnects producers, to make the client look up the new leaders. The client then
-retries without duplicating or reordering records.
+or fetch with \`NOT_LEADER_OR_FOLLOWER\` and disconnects producers, to make the client look up the new leaders. The broker has
+not stored a write that it rejects in this way, so retrying that write does not duplicate or reorder records.
 
 ## Idempotence with librdkafka
 
