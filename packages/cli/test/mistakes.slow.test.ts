@@ -123,6 +123,14 @@ test('the old offsets that a reset or a skip prints undo it', async () => {
   }
 });
 
+test('deleting an internal topic warns about what is lost before it asks for confirmation', async () => {
+  await fill('tracked');
+  await stderrOf('group reset-offsets tracker -t tracked --to-offset 1 --execute');
+  assert.match(await stderrOf('topic delete __consumer_offsets', 2), /erases every group's progress/);
+  assert.deepEqual(await committed('tracker'), [1]);
+  assert.doesNotMatch(await stderrOf('topic delete tracked -y'), /erases/);
+});
+
 test('a command that does nothing, or uses another offset, says so', async () => {
   await fill('short');
   assert.match(await stderrOf('group reset-offsets typo --all-topics --to-earliest --execute -q'), /warning: nothing to reset/);

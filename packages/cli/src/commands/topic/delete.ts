@@ -3,12 +3,23 @@
  * current users only cause a warning, because scripts do not expect a prompt for them.
  */
 import { deleteTopics, describeConfigs, describeTopics, listOffsets, type Cluster, type DescribedTopic } from '@jackdaw/client';
+import { internalTopics } from '@jackdaw/protocol';
 import { defineCommand, type Context } from '../../command.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
 import { pinTopics } from '../../input/pin-topics.ts';
 import { expectNames, flag, repeated } from '../../input/options.ts';
 import { printOutcomes } from '../../outcomes.ts';
 import { warnAboutCurrentUsers } from '../../topic-users.ts';
+
+/** What is lost with each internal topic. As in Kafka, the brokers allow these topics to be deleted. */
+const internalTopicLosses: ReadonlyMap<string, string> = new Map([
+  [
+    internalTopics.consumerOffsets,
+    "every group's progress, so consumers can skip or repeat records, and finished jobs can run again",
+  ],
+  [internalTopics.shareGroupState, "every share group's progress, so records can be skipped, and finished jobs can run again"],
+  [internalTopics.transactionState, "every transaction's state, so open transactions can block read_committed consumers"],
+]);
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -23,6 +34,9 @@ export const command = defineCommand({
     const expectSameTopics = await pinTopics(context, cluster, names);
     const existing = described.flatMap(({ topic }) => topic?.name ?? []);
     if (existing.length > 0) await warnAboutCurrentUsers(context.out, cluster, existing);
+    for (const [name, loss] of internalTopicLosses) {
+      if (existing.includes(name)) context.out.warn(`deleting the internal topic "${name}" erases ${loss}`);
+    }
     if (!context.globals.yes) for (const topic of described) await confirmTopic(context, cluster, topic);
     await expectSameTopics();
     const missing = described.filter(({ error }) => error?.codeName === 'UNKNOWN_TOPIC_OR_PARTITION');
