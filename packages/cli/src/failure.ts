@@ -118,7 +118,8 @@ function describeOther(error: Error): Failure {
   return { code, message: error.message, hint, exitCode: exitCodes.failed };
 }
 
-const connectHint = 'is a broker running there? try `jackdaw doctor`, or start one with `jackdaw dev up`';
+const connectHint =
+  'is a broker running there? name another with --bootstrap-server, try `jackdaw doctor`, or start one with `jackdaw dev up`';
 
 const providerHint =
   "check the provider's URL and the client's credentials; for a private CA, set ssl.truststore.location in sasl.jaas.config";
