@@ -128,7 +128,7 @@ min.cleanable.dirty.ratio double 0.5 0..1 cluster medium
 min.compaction.lag.ms long 0 >=0 cluster medium
   Minimum age of a record before compaction may remove it.
 min.insync.replicas int 1 >=1 cluster medium
-  Minimum ISR size for writes with acks=all. Below it, they fail with NOT_ENOUGH_REPLICAS.
+  Minimum ISR size for writes with acks=all. Below it, they fail with NOT_ENOUGH_REPLICAS. It is capped at the replication factor.
 retention.bytes long -1 - cluster medium
   Partition size above which the oldest segments are deleted. -1 means no limit.
 retention.ms long 604800000 >=-1 cluster medium
