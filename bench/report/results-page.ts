@@ -115,9 +115,16 @@ function runCells(record: BenchRecord): string[] {
     `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGib} GiB, Node.js ${machine.node}`,
     sides.find(({ isPeer }) => isPeer)?.title ?? '',
     `\`${record.command}\``,
-    warmUpsOf(record).join('; ') || (record.figures.some(({ row }) => row === 'P26') ? 'a minute of mixed load' : 'new clusters'),
+    warmUpsOf(record).join('; ') || fixedWarmUpOf(record),
     caveatsOf(record).join('; '),
   ];
+}
+
+/** Describes the warm-up of the workloads that do not wait for the CPU time to level off. */
+function fixedWarmUpOf({ figures }: BenchRecord): string {
+  if (figures.some(({ row }) => row === 'P26')) return 'a minute of mixed load';
+  if (figures.some(({ row, key }) => row === 'P25' && key.endsWith('.p50'))) return 'five minutes of keyed records';
+  return 'new clusters';
 }
 
 /** The report that a run prints when it finishes. */

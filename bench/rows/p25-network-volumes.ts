@@ -9,6 +9,7 @@ import { Producer } from '@jackdaw/client';
 import { whyNoLibraries } from '../../test/faults/preload/compile.ts';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { volumes } from '../cluster/network-volume.ts';
+import { cpuSeconds } from '../measure/proc.ts';
 import { BenchError } from '../run/bench-error.ts';
 import { shippedSides, type MetricSpec, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { runTool } from '../tools/java-tool.ts';
@@ -17,13 +18,16 @@ import { freshTopic } from './topics.ts';
 const source = fileURLToPath(new URL('../../../bench/tools/KeyedLoad.java', import.meta.url));
 const configs = { 'min.insync.replicas': '2' };
 const nodes = 3;
-const warmupSeconds = 20;
 
-/** The two faster loads last long enough to fill five journal files. The goals are multiples of Kafka's latency. */
+/**
+ * The loads run in this order on one cluster. The first has a long warm-up, because the compilers of three new JVMs keep a small
+ * machine busy for minutes. The two faster loads last long enough to fill five journal files. The goals are multiples of Kafka's
+ * latency.
+ */
 const loads = [
-  { partitions: 12, producers: 2, rate: 500, seconds: 30, goals: { p50: null, p99: 1.2 } },
-  { partitions: 12, producers: 2, rate: 2_000, seconds: 75, goals: { p50: 1, p99: 1 } },
-  { partitions: 1_000, producers: 1, rate: 6_000, seconds: 190, goals: { p50: 0.3, p99: 0.3 } },
+  { partitions: 12, producers: 2, rate: 2_000, warmupSeconds: 300, seconds: 75, goals: { p50: 1, p99: 1 } },
+  { partitions: 12, producers: 2, rate: 500, warmupSeconds: 20, seconds: 30, goals: { p50: null, p99: 1.2 } },
+  { partitions: 1_000, producers: 1, rate: 6_000, warmupSeconds: 60, seconds: 190, goals: { p50: 0.3, p99: 0.3 } },
 ] as const;
 
 function steadyLoads(size: keyof typeof volumes, isEncrypted: boolean): Workload {
@@ -48,6 +52,7 @@ function steadyLoads(size: keyof typeof volumes, isEncrypted: boolean): Workload
       return [
         figure('p50', 'ack p50', 'ms', goals.p50),
         figure('p99', 'ack p99', 'ms', goals.p99),
+        figure('cores', "brokers' CPU", 'cores'),
         figure('syncs', 'fsyncs of a broker', '1/s'),
         figure('written', 'written per byte stored', 'bytes'),
       ];
@@ -69,27 +74,33 @@ async function runLoad(context: WorkloadContext, cluster: BenchCluster, load: (t
   const topic = await freshTopic(cluster, { name: 'p25', partitions, configs });
   await writeToEach(cluster, topic, partitions);
   const seconds = context.scaled(load.seconds, 2);
-  const sample = () => ({ ms: performance.now(), syncs: cluster.syncCount, bytes: bytesSentToDisks() });
+  const warmupSeconds = context.scaled(load.warmupSeconds, 1);
+  const sample = () => {
+    const { user, system } = cpuSeconds(cluster.pids);
+    return { ms: performance.now(), cpuSeconds: user + system, syncs: cluster.syncCount, bytes: bytesSentToDisks() };
+  };
   let before = sample();
   const output = await runTool({
     className: source,
     args: [
       cluster.bootstrap,
       topic,
-      ...[producers, rate, seconds, context.scaled(warmupSeconds, 1)].map(String),
+      ...[producers, rate, seconds, warmupSeconds].map(String),
       ...(cluster.encryption === null ? [] : [cluster.encryption.toolConfig]),
     ],
-    timeoutMs: 600_000 + seconds * 1_000,
+    timeoutMs: 600_000 + (warmupSeconds + seconds) * 1_000,
     onLine: (line) => {
       if (line === 'measuring') before = sample();
     },
   });
   const after = sample();
+  const elapsedSeconds = (after.ms - before.ms) / 1_000;
   const found = /p50 ([\d.]+) ms, p99 ([\d.]+) ms/.exec(output);
   if (found === null) throw new BenchError(`the keyed load printed no summary: ${output.slice(-500)}`);
   context.record(`${prefix}.p50`, Number(found[1]));
   context.record(`${prefix}.p99`, Number(found[2]));
-  context.record(`${prefix}.syncs`, (after.syncs - before.syncs) / nodes / ((after.ms - before.ms) / 1_000));
+  context.record(`${prefix}.cores`, (after.cpuSeconds - before.cpuSeconds) / elapsedSeconds);
+  context.record(`${prefix}.syncs`, (after.syncs - before.syncs) / nodes / elapsedSeconds);
   context.record(`${prefix}.written`, (after.bytes - before.bytes) / (nodes * 1_024 * rate * seconds));
 }
 
