@@ -7,10 +7,4 @@ export interface Correction {
   readonly reason: string;
 }
 
-export const corrections: readonly Correction[] = [
-  {
-    step: /^admin GET \/health\/settled$/,
-    value: /^\.warnings\[\] = ".*: orders-0/,
-    reason: 'the route needs no login, so it must not name topics',
-  },
-];
+export const corrections: readonly Correction[] = [];
