@@ -7,7 +7,7 @@ export { trimFirstSegment } from './manager/segment-trim.ts';
 export { bytesPerKey } from './compaction/offset-map.ts';
 export { readOffsetCheckpoint, type OffsetCheckpoint } from './files/checkpoint-file.ts';
 export { replaceFile } from './files/checkpoint-file.ts';
-export type { DamagedFile } from './files/damaged-file.ts';
+export type { DamagedFile, DamageOutcome } from './files/damaged-file.ts';
 export { findFlippedBit, flipBit, hasUnwrittenSector, singleBitVariants } from './disk/bit-errors.ts';
 export type { RepairResult } from './partition/segment-repair.ts';
 export {

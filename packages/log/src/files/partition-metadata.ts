@@ -54,6 +54,7 @@ export function loadTopicId(fs: Fs, directory: string, onDamagedFile?: DamageLis
         path,
         problem: `it does not contain the expected topic id ${copy}`,
         consequence: 'it is restored from its copy',
+        outcome: 'repaired',
       });
       replaceFileNow(fs, path, encodePartitionMetadata(copy));
     }

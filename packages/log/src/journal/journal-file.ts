@@ -96,7 +96,12 @@ function findSecret({ file, otherSecret, onDamagedFile }: JournalFileSource): st
   const first = headerAt(file, firstFramePosition);
   if (first === null || first.secret === inHeader) return inHeader ?? (file.sizeBytes > firstFramePosition ? otherSecret : null);
   if (first.secret !== otherSecret && frameAt(file, firstFramePosition, first.secret) === null) return inHeader ?? otherSecret;
-  onDamagedFile?.({ path: file.path, problem: 'its header is damaged', consequence: 'its frames are read without the header' });
+  onDamagedFile?.({
+    path: file.path,
+    problem: 'its header is damaged',
+    consequence: 'its frames are read without the header',
+    outcome: 'repaired',
+  });
   return first.secret;
 }
 
@@ -116,7 +121,12 @@ function findRuns({ file, onDamagedFile }: JournalFileSource, secret: string): V
     }
     if (valid === null) {
       const problem = `a bit has flipped in the frame at byte ${at}`;
-      onDamagedFile?.({ path: file.path, problem, consequence: 'the bit is corrected, and no record is lost' });
+      onDamagedFile?.({
+        path: file.path,
+        problem,
+        consequence: 'the bit is corrected, and no record is lost',
+        outcome: 'repaired',
+      });
     }
     const isContinued = last?.end === at && last.generation === frame.generation && last.lastNumber === frame.number - 1;
     const run = isContinued ? last : startRun(file, at, secret, frame);

@@ -132,6 +132,7 @@ export class FoundLogs {
         path: active.path(logSuffix),
         problem: `the log ends here, but offsets ${logEndOffset}-${syncedOffset - 1} were committed`,
         consequence: 'they are fetched again if another replica has them',
+        outcome: 'lost',
       });
     }
   }

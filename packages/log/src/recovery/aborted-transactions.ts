@@ -58,7 +58,12 @@ export class AbortedTransactionLoader {
       // `.hasaborts`.
       if (segment.aborted.sizeBytes === 0) continue;
       const path = segment.path(transactionIndexSuffix);
-      segment.context.onDamagedFile?.({ path, problem: 'it is missing', consequence: 'it is rebuilt from the batches' });
+      segment.context.onDamagedFile?.({
+        path,
+        problem: 'it is missing',
+        consequence: 'it is rebuilt from the batches',
+        outcome: 'repaired',
+      });
     }
     for (const [segment, sizeBytes] of this.#outdated) {
       if (segment.aborted.sizeBytes <= sizeBytes) continue;
@@ -67,6 +72,7 @@ export class AbortedTransactionLoader {
         path,
         problem: 'it is older than its segment',
         consequence: 'it is rebuilt from the batches',
+        outcome: 'repaired',
       });
     }
     for (const [segment, checksum] of this.#mismatches) {
@@ -76,6 +82,7 @@ export class AbortedTransactionLoader {
         path,
         problem: 'its checksum does not match',
         consequence: 'it is rebuilt from the batches',
+        outcome: 'repaired',
       });
     }
   }

@@ -246,7 +246,7 @@ class Loader {
       isValid &&
       firstOffset > logStartOffset &&
       (await epochsFit(this.#epochs, this.#segments, { segmentCount, logStartOffset: firstOffset }));
-    if (!fitsLaterStart) return { path, problem: "it does not match the log's batches", consequence };
+    if (!fitsLaterStart) return { path, problem: "it does not match the log's batches", consequence, outcome: 'repaired' };
     return {
       path: join(dirname(context.directory.path), logStartOffsetFile),
       problem: `it gives log start offset ${logStartOffset}, but ${path} starts at ${firstOffset}, so one of the two is wrong`,
@@ -336,6 +336,7 @@ class Loader {
         path: segment.path(logSuffix),
         problem: 'it is missing or empty, but it had records',
         consequence: 'the log is fetched again from that offset; if there is no other replica, the remaining segments are kept',
+        outcome: 'lost',
       });
     }
     // Kafka and older releases compact and truncate segments without updating their size files.

@@ -75,6 +75,7 @@ export async function restoreSegmentNames(context: SegmentContext, evidence: Nam
         ? `it is empty, and the log ended at offset ${evidence.recoveryPoint}`
         : `its name is wrong, because the segment starts at offset ${baseOffset}`,
       consequence: isStray ? 'it is removed' : `it is renamed to ${trueName}`,
+      outcome: 'repaired',
     });
     if (isStray) fs.unlink(path);
     else fs.rename(path, join(directory.path, trueName));

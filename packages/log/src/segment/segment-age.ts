@@ -37,6 +37,7 @@ export async function confirmTimestamp(segment: Segment): Promise<void> {
       path: segment.path(timeIndexSuffix),
       problem: `it gives the largest timestamp as ${indexed}, but a batch has ${largest}`,
       consequence: 'retention uses the timestamps of the batches',
+      outcome: 'repaired',
     });
   } finally {
     segment.release();

@@ -44,5 +44,6 @@ export function correctBit(
     path,
     problem: `a bit has flipped at byte ${position}`,
     consequence: 'the bit was corrected, and no data was lost',
+    outcome: 'repaired',
   });
 }
