@@ -45,30 +45,15 @@ test('every link points to an existing file and heading', () => {
   );
 });
 
-/** The pages directly in docs/, apart from the index, only point to where a page has moved. */
-const isPointer = (path: string): boolean => /^docs\/[^/]+\.md$/.test(path) && path !== 'docs/README.md';
-
 test('every page of the manual is in its index, and all other pages are linked', () => {
   const linked = new Set(links.filter(({ from, path }) => from !== path).map(({ path }) => path));
   const inIndex = new Set(links.filter(({ from }) => from === 'docs/README.md').map(({ path }) => path));
   const missing = pages.filter(({ path }) => {
     const isTopic = /^docs\/(start|build|operate|reference)\//.test(path);
-    return path !== 'README.md' && !isPointer(path) && !(isTopic ? inIndex : linked).has(path);
+    return path !== 'README.md' && !(isTopic ? inIndex : linked).has(path);
   });
   assert.deepEqual(
     missing.map(({ path }) => path),
-    [],
-  );
-});
-
-test('every page that a message of an earlier release names points to its new place', () => {
-  const named = `backup clients configuration disaster-recovery http-api kubernetes metrics object-storage operations scaling
-    schema-registry security`.split(/\s+/);
-  const pointers = links.filter(({ from }) => isPointer(from)).map(({ from }) => posix.basename(from, '.md'));
-  assert.deepEqual([...new Set(pointers)].toSorted(), named);
-  assert.ok(existsSync(`${root}docs/internals/stored-files.md`));
-  assert.deepEqual(
-    links.filter(({ path }) => isPointer(path)),
     [],
   );
 });
@@ -82,10 +67,7 @@ test('every page and heading that a message, a comment or the chart names exists
     return [...found].map(([, title, path = '', anchor = '']) => ({ from, path, heading: anchorOf(title ?? anchor) }));
   });
   assert.ok(mentions.length > 50);
-  assert.deepEqual(
-    mentions.filter((mention) => isBroken(mention) || isPointer(mention.path)),
-    [],
-  );
+  assert.deepEqual(mentions.filter(isBroken), []);
 });
 
 test('every source path in the manual exists', () => {

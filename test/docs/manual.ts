@@ -42,7 +42,7 @@ export interface Block {
 export interface Command {
   /** The command's location, such as `docs/reference/cli.md:12`. */
   readonly location: string;
-  /** The command, with continuation lines joined and its comment removed. */
+  /** The command, with continuation lines joined. */
   readonly text: string;
   /** The output that the page shows for the command, or null if it shows none. */
   readonly shown: string | null;
@@ -63,7 +63,7 @@ export function commandsOf(block: Block): Command[] {
   const commands: Command[] = [];
   let open = '';
   for (const [index, line] of block.text.split('\n').entries()) {
-    const text = open + withoutComment(line);
+    const text = open + line.trim();
     open = text.endsWith('\\') ? `${text.slice(0, -1).trimEnd()} ` : '';
     if (open === '' && text !== '') commands.push({ location: `${block.page}:${block.line + index}`, text, shown: null });
   }
@@ -77,17 +77,6 @@ function commandsWithOutput(block: Block): Command[] {
     const rest = lines.slice(index + 1);
     const end = rest.findIndex((next) => next.startsWith('$ '));
     const shown = rest.slice(0, end < 0 ? rest.length : end).join('\n');
-    return [{ location: `${block.page}:${block.line + index}`, text: withoutComment(line.slice(2)), shown }];
+    return [{ location: `${block.page}:${block.line + index}`, text: line.slice(2).trim(), shown }];
   });
-}
-
-/** Strips the comment after an unquoted `#` from a shell line. */
-export function withoutComment(line: string): string {
-  let quote = '';
-  for (const [index, letter] of line.split('').entries()) {
-    if (quote !== '') quote = letter === quote ? '' : quote;
-    else if (letter === "'" || letter === '"') quote = letter;
-    else if (letter === '#' && /^$|\s/.test(line[index - 1] ?? '')) return line.slice(0, index).trim();
-  }
-  return line.trim();
 }

@@ -3,7 +3,7 @@
  */
 import type { Argv, Options } from 'yargs';
 import type { Command, CommandEntry } from './command.ts';
-import { examples } from './examples.ts';
+import { captionOf, examples } from './examples.ts';
 import type { GlobalArgs } from './global-args.ts';
 import { groups, namesOf, singles } from './manifest.ts';
 import { baseParser } from './parser.ts';
@@ -47,16 +47,16 @@ function summaryOf(entry: CommandEntry): { name: string; describe: string } {
 async function commandSection(heading: string, prefix: string, entry: CommandEntry): Promise<string> {
   const path = prefix + summaryOf(entry).name;
   const rows = argumentRows((await entry.load()).command);
-  const lines = (examples.get(path) ?? []).flatMap(([words, does]) => [
-    ...(does === '' ? [] : [`# ${does}`]),
-    `jackdaw ${words}`,
+  const shown = (examples.get(path) ?? []).flatMap(([words, does]) => [
+    ...(does === '' ? [] : [escapeText(captionOf(does))]),
+    textBlock([`jackdaw ${words}`]),
   ]);
   return [
     `${heading} ${path}`,
     `\`jackdaw ${prefix}${entry.usage}\``,
     `${escapeText(entry.describe)}.${aliasesText(entry.aliases)}`,
     ...(rows.length === 0 ? [] : [['| argument | meaning |', '|---|---|', ...rows].join('\n')]),
-    ...(lines.length === 0 ? [] : [textBlock(lines)]),
+    ...shown,
   ].join('\n\n');
 }
 

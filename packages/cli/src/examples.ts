@@ -6,8 +6,15 @@ export type Example = readonly [words: string, does: string];
 /** Formats a command's examples for the end of its help text. */
 export function examplesText(path: string): string {
   const given = examples.get(path) ?? [];
-  const lines = given.flatMap(([words, does]) => [...(does === '' ? [] : [`  # ${does}`]), `  jackdaw ${words}`]);
+  const lines = given.flatMap(([words, does]) =>
+    does === '' ? [`  jackdaw ${words}`] : [`  ${captionOf(does)}`, `    jackdaw ${words}`],
+  );
   return lines.length === 0 ? '' : ['Examples:', ...lines].join('\n');
+}
+
+/** Formats the line that introduces an example. It is not a `#` comment, which an interactive zsh would run as a command. */
+export function captionOf(does: string): string {
+  return `${does.charAt(0).toUpperCase()}${does.slice(1)}:`;
 }
 
 /** The examples, keyed by command path, such as `topic create`. */

@@ -23,7 +23,7 @@ test('help lists every command, and version prints one line', async () => {
 test('help COMMAND equals COMMAND --help, and every example parses', async () => {
   const [before, behind] = await Promise.all([jackdaw(['help', 'topic', 'create']), jackdaw(['topic', 'create', '--help'])]);
   assert.equal(before.stdout, behind.stdout);
-  assert.match(behind.stdout, /Examples:\n +# six partitions.*\n +jackdaw topic create orders -p 6 -r 3\n/);
+  assert.match(behind.stdout, /Examples:\n +Six partitions.*\n +jackdaw topic create orders -p 6 -r 3\n/);
   const paths = groups.flatMap(({ name, commands }) => commands.map((entry) => `${name} ${namesOf(entry)[0]}`));
   const commands = new Set([...paths, ...singles.map((entry) => namesOf(entry)[0])]);
   assert.deepEqual(

@@ -247,6 +247,8 @@ The result of every tested client version against three brokers, and the Jackdaw
 
 \`\`\`sh
 npm run clients -- --only java --versions 3.7.2 --quick
-BOOTSTRAP=localhost:9092 npm run clients -- --only kafkajs   # another cluster, such as Apache Kafka, to compare
+BOOTSTRAP=localhost:9092 npm run clients -- --only kafkajs
 \`\`\`
+
+\`BOOTSTRAP\` runs the clients against another cluster, such as Apache Kafka, for comparison.
 `;

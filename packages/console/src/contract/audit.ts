@@ -1,4 +1,4 @@
-/** The audit trail. docs/operate/security.md describes the fields of an event. */
+/** The audit trail. docs/operate/audit.md describes the fields of an event. */
 import type { AuditEvent } from '@jackdaw/client';
 
 export type AuditRow = AuditEvent;
