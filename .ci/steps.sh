@@ -169,14 +169,16 @@ step "Windows: Node under Wine" 7 bash test/windows/wine.sh
 
 suite bench 'short runs that keep the benchmarks working' bench
 step "bench: micro and P1, short" 6 program dist/bench/main.js --quick
-step "bench: event loop stalls, short" 8 program dist/bench/stalls.js --quick
-step "bench: scheduled records, short" 5 program dist/bench/schedules.js --pending 100000 --due 5000 --seconds 1
-step "bench: the schema registry, short" 3 program dist/bench/registry.js --records 5000 --schemas 500 --registrations 300
-step "bench: idle state, short" 6 program dist/bench/idle-state.js --scale 0.05 --sides jackdaw
-step "bench: a sick broker, short" 3 program dist/bench/sick-broker.js --sides jackdaw --only hung-disk --clients jackdaw
-step "bench: lost writes, short" 6 program dist/bench/lost-writes.js --sides jackdaw --only slow-disk
-step "bench: jobs, short" 3 program dist/bench/jobs.js --jobs 2000 --rounds 1 --idle-seconds 1 --no-peer
-step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/tier.js --mb 64 --tail-seconds 2
+step "bench: event loop stalls, short" 8 program dist/bench/stalls/main.js --quick
+step "bench: scheduled records, short" 5 program dist/bench/standalone/schedules.js --pending 100000 --due 5000 --seconds 1
+step "bench: the schema registry, short" 3 program dist/bench/standalone/registry.js --records 5000 --schemas 500 \
+  --registrations 300
+step "bench: idle state, short" 6 program dist/bench/idle-state/main.js --scale 0.05 --sides jackdaw
+step "bench: a sick broker, short" 3 program dist/bench/sick-broker/main.js --sides jackdaw --only hung-disk --clients jackdaw
+step "bench: lost writes, short" 6 program dist/bench/lost-writes/main.js --sides jackdaw --only slow-disk
+step "bench: jobs, short" 3 program dist/bench/jobs/main.js --jobs 2000 --rounds 1 --idle-seconds 1 --no-peer
+step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/standalone/tier.js \
+  --mb 64 --tail-seconds 2
 
 suite weekly_bench 'short runs of all the other benchmarks, and a short soak test'
 step "bench: headline, beside Kafka" 15 program dist/bench/main.js headline --rounds 1 --scale 0.1 --cold
@@ -191,17 +193,17 @@ step "bench: network volumes" 20 program dist/bench/main.js P25 --sides jackdaw 
 step "bench: shapes" 12 program dist/bench/main.js P26 --sides jackdaw --rounds 1 --scale 0.05 --cold
 step "bench: 10,000 topics" 15 program dist/bench/main.js P21 --sides jackdaw --rounds 1
 step "bench: the console" 15 program dist/bench/main.js console --sides jackdaw --rounds 1
-step "bench: sick brokers" 12 program dist/bench/sick-broker.js --sides jackdaw --clients none \
+step "bench: sick brokers" 12 program dist/bench/sick-broker/main.js --sides jackdaw --clients none \
   --only killed,hung-controller,slow-disk,broken-link,flapping,replacement,cut-off-leader
-step "bench: clients of a silent broker" 12 program dist/bench/sick-broker.js --sides jackdaw --only silent,silent-tuned
-step "bench: lost writes" 12 program dist/bench/lost-writes.js --sides jackdaw
-step "bench: the failover chart" 4 program dist/bench/failover-picture.js /dev/null
-step "bench: restart after a crash" 4 program dist/bench/restart.js --partitions 100 --mib 64 --cycles 1
-step "bench: job lookups" 3 program dist/bench/jobs.js --lookup --jobs 20000 --rounds 1
-step "bench: lag and history" 4 program dist/bench/lag-history.js --topics 500 --groups 50 --samples 3
-step "bench: a mirror and MirrorMaker" 12 program dist/bench/mirror.js --mib 32 --warm-seconds 0 --rounds 1
-step "bench: a mirror's event loop stalls" 6 program dist/bench/mirror-stalls.js --topics 500 --limit-ms 100
-step "bench: the least cost of a read" 4 program dist/bench/read-floor.js
+step "bench: clients of a silent broker" 12 program dist/bench/sick-broker/main.js --sides jackdaw --only silent,silent-tuned
+step "bench: lost writes" 12 program dist/bench/lost-writes/main.js --sides jackdaw
+step "bench: the failover chart" 4 program dist/bench/standalone/failover-picture.js /dev/null
+step "bench: restart after a crash" 4 program dist/bench/standalone/restart.js --partitions 100 --mib 64 --cycles 1
+step "bench: job lookups" 3 program dist/bench/jobs/main.js --lookup --jobs 20000 --rounds 1
+step "bench: lag and history" 4 program dist/bench/standalone/lag-history.js --topics 500 --groups 50 --samples 3
+step "bench: a mirror and MirrorMaker" 12 program dist/bench/standalone/mirror.js --mib 32 --warm-seconds 0 --rounds 1
+step "bench: a mirror's event loop stalls" 6 program dist/bench/standalone/mirror-stalls.js --topics 500 --limit-ms 100
+step "bench: the least cost of a read" 4 program dist/bench/standalone/read-floor.js
 step "soak: five minutes" 12 program dist/test/soak/main.js --minutes 5 --rate 1 --fault-seconds 10 --seed $TEST_SEED
 
 suite weekly_clients 'the whole client matrix. It updates the published results'

@@ -22,8 +22,10 @@ const requests = callsOf('main').map(readCommandLine);
 
 test('every program in bench/ belongs to a step', () => {
   const started = new Set([...steps.keys()].flatMap(programsOfStep));
-  const programs = readdirSync(`${root}bench`).filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'));
-  assert.ok(programs.includes('main.ts'));
+  const programs = readdirSync(`${root}bench`, { recursive: true, encoding: 'utf8' })
+    .map((name) => name.replaceAll('\\', '/'))
+    .filter((name) => /^(?:[\w-]+|[\w-]+\/main|standalone\/[\w-]+)\.ts$/.test(name));
+  for (const name of ['main.ts', 'jobs/main.ts', 'standalone/tier.ts']) assert.ok(programs.includes(name), name);
   assert.deepEqual(
     programs.filter((name) => !started.has(`bench/${name}`)),
     [],
@@ -44,7 +46,7 @@ test('a step runs the micro-benchmarks', () => {
 });
 
 test('every fault of the sick-broker benchmark belongs to a step', () => {
-  const scheduled = callsOf('sick-broker').flatMap((args) => /--only (\S+)/.exec(args.join(' '))?.[1]?.split(',') ?? []);
+  const scheduled = callsOf('sick-broker/main').flatMap((args) => /--only (\S+)/.exec(args.join(' '))?.[1]?.split(',') ?? []);
   assert.deepEqual(
     faults.map(({ name }) => name).filter((name) => !scheduled.includes(name)),
     [],

@@ -19,7 +19,7 @@ export function formatPage(results: readonly Result<Fault, readonly WriterResult
   const sides = [...new Set(results.map(({ side }) => side))];
   return `# Lost writes
 
-One run of \`node dist/bench/lost-writes.js\` with Jackdaw ${release}.
+One run of \`node dist/bench/lost-writes/main.js\` with Jackdaw ${release}.
 The brokers and clients shared ${cpus().length} cores (${cpus()[0]?.model}), with Node.js ${process.versions.node}.
 
 The acknowledged records that are lost although no broker dies. Three producers without idempotence write at the same time,

@@ -34,7 +34,7 @@ export const elsewhere: readonly Elsewhere[] = [
     command: /^bash test\/storage\/run\.sh \w+ node dist\/bench\/tier\.js/,
     step: 'bench: tiered storage, short',
     file: '.ci/steps.sh',
-    words: 'node dist/bench/tier.js',
+    words: 'node dist/bench/standalone/tier.js',
   },
   { command: /^npm pack$/, step: 'installation', file: 'test/install/run.sh', words: 'npm pack --silent' },
   {

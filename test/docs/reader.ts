@@ -105,7 +105,6 @@ function replacements(port: number): readonly (readonly [string, string])[] {
     ['localhost:8081', `localhost:${port + 15}`],
     ['jackdaw-1:9092', `localhost:${port}`],
     ['npm run sim --', 'node packages/sim/dist/src/main.js'],
-    ['restart.js', 'restart.js --partitions 10 --mib 1 --cycles 1'],
   ];
 }
 

@@ -285,7 +285,7 @@ export const programs: readonly RegExp[] = [
   /^test\/sso\/keycloak\/main\.ts$/,
   /^test\/peer\/golden\/main\.ts$/,
   /^test\/faults\/(jobs|payments)\/main\.ts$/,
-  /^bench\/[a-z0-9-]+\.ts$/,
+  /^bench\/(main|[a-z-]+\/main|standalone\/[a-z-]+)\.ts$/,
   /^test\/windows\/ntfs-rules\.ts$/,
   /\.test\.ts$/,
 ];

@@ -1,7 +1,7 @@
 /**
  * Measures what lag measurement and the chart history cost a broker: memory, CPU time and the longest event-loop turn.
  *
- *   node dist/bench/lag-history.js [--topics 10000] [--groups 1000] [--brokers 1] [--samples 12]
+ *   node dist/bench/standalone/lag-history.js [--topics 10000] [--groups 1000] [--brokers 1] [--samples 12]
  *
  * The groups divide all topics among themselves. Before each sample, every group commits a new offset in each of its topics, at a
  * record whose timestamp must be read from disk. One broker is the worst case, because it leads and coordinates everything.
@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { collectGarbage, createLogger, loadConfig, startBroker, type Broker, type BrokerServices } from '@jackdaw/broker';
 import { Cluster, commitOffsets, createTopics, Producer } from '@jackdaw/client';
 import { freePorts } from '@jackdaw/testing';
-import { TurnRecorder } from './measure/turn-recorder.ts';
+import { TurnRecorder } from '../measure/turn-recorder.ts';
 
 const { values } = parseArgs({
   options: {

@@ -1,7 +1,7 @@
 /**
  * Compares Jackdaw's mirroring with MirrorMaker 2, in bytes replicated per CPU-second.
  *
- *   node dist/bench/mirror.js [--mib 256] [--warm-seconds 110] [--rounds 3]
+ *   node dist/bench/standalone/mirror.js [--mib 256] [--warm-seconds 110] [--rounds 3]
  *
  * The source is one Kafka broker with a topic for each side. In each round, the sides take turns: the same records are produced
  * to a side's topic, and its CPU time is measured until all three target replicas have them. One side is three Jackdaw brokers,
@@ -12,16 +12,16 @@ import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { alterConfigs, listOffsets, Producer } from '@jackdaw/client';
 import { until } from '@jackdaw/harness';
-import { connectLibraries, connectVersion } from '../test/clients/matrix/clients/java.ts';
-import { BenchCluster } from './cluster/bench-cluster.ts';
-import type { BrokerProcess } from './cluster/broker-process.ts';
-import { jackdaw } from './cluster/jackdaw.ts';
-import { kafka } from './cluster/kafka.ts';
-import type { Side } from './cluster/side.ts';
-import { busyCores, cpuSeconds, expectProc } from './measure/proc.ts';
-import { BenchError } from './run/bench-error.ts';
-import { skipIfMissing } from './run/skip.ts';
-import { startMirrorMaker } from './tools/mirror-maker.ts';
+import { connectLibraries, connectVersion } from '../../test/clients/matrix/clients/java.ts';
+import { BenchCluster } from '../cluster/bench-cluster.ts';
+import type { BrokerProcess } from '../cluster/broker-process.ts';
+import { jackdaw } from '../cluster/jackdaw.ts';
+import { kafka } from '../cluster/kafka.ts';
+import type { Side } from '../cluster/side.ts';
+import { busyCores, cpuSeconds, expectProc } from '../measure/proc.ts';
+import { BenchError } from '../run/bench-error.ts';
+import { skipIfMissing } from '../run/skip.ts';
+import { startMirrorMaker } from '../tools/mirror-maker.ts';
 
 const { values } = parseArgs({
   options: {

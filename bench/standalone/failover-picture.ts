@@ -2,7 +2,7 @@
  * Generates the manual's failover chart. Kills a partition's leader while a producer is writing, and plots the
  * acknowledgements.
  *
- *   node dist/bench/failover-picture.js [FILE]
+ *   node dist/bench/standalone/failover-picture.js [FILE]
  *
  * Runs five failovers and writes the median one to FILE, by default docs/failover.svg.
  */
@@ -10,13 +10,13 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Cluster, Producer } from '@jackdaw/client';
-import { BenchCluster } from './cluster/bench-cluster.ts';
-import { jackdaw } from './cluster/jackdaw.ts';
-import { renderFailover, type Failover } from './report/failover-chart.ts';
-import { preferredLeaders } from './rows/failover-cycle.ts';
-import { longestGapMs } from './tools/ack-stream.ts';
+import { BenchCluster } from '../cluster/bench-cluster.ts';
+import { jackdaw } from '../cluster/jackdaw.ts';
+import { renderFailover, type Failover } from '../report/failover-chart.ts';
+import { preferredLeaders } from '../rows/failover-cycle.ts';
+import { longestGapMs } from '../tools/ack-stream.ts';
 
-const picture = process.argv[2] ?? fileURLToPath(new URL('../../docs/failover.svg', import.meta.url));
+const picture = process.argv[2] ?? fileURLToPath(new URL('../../../docs/failover.svg', import.meta.url));
 const cycles = 5;
 const recordsPerSecond = 200;
 const shownMs = 1_000;

@@ -1,7 +1,8 @@
 /**
  * Measures a broker's downtime after SIGKILL, with a lot of data and many partitions.
  *
- *   node dist/bench/restart.js [--brokers 1] [--partitions 1000] [--mib 1024] [--cycles 3] [--checkpoint-ms 60000] [--keep]
+ *   node dist/bench/standalone/restart.js [--brokers 1] [--partitions 1000] [--mib 1024] [--cycles 3]
+ *     [--checkpoint-ms 60000] [--keep]
  *
  * Every broker has a replica of every partition. Each cycle produces records, kills broker 1 and restarts it. It prints the
  * milliseconds from process start until the health endpoint reports ready. With one broker, it also times the first produce,

@@ -2,7 +2,8 @@
  * Benchmarks ten million pending records in one partition of a schedule topic on three brokers. Measures their resource cost,
  * the delivery outage after SIGKILL, the delivery rate of due records, and the impact on an ordinary topic.
  *
- *   node dist/bench/schedules.js [--pending 10000000] [--due 100000] [--batch 200] [--ids] [--seconds 8] [--profile directory]
+ *   node dist/bench/standalone/schedules.js [--pending 10000000] [--due 100000] [--batch 200] [--ids]
+ *     [--seconds 8] [--profile directory]
  *
  * The records are due at random times over the next year, and each request carries `--batch` of them. With `--ids`, each has a
  * `deliver-id`. Each step prints the total CPU time of the brokers and that of the longest event-loop turn, excluding GC.
@@ -12,13 +13,13 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { alterScheduledRecords, listOffsets, listScheduledRecords } from '@jackdaw/client';
 import { until } from '@jackdaw/harness';
-import { BenchCluster } from './cluster/bench-cluster.ts';
-import { jackdaw } from './cluster/jackdaw.ts';
-import { beginProbe, endProbe } from './measure/probe-link.ts';
-import { cpuSeconds, expectProc, memoryMb } from './measure/proc.ts';
-import { BenchError } from './run/bench-error.ts';
-import { writeSchedules } from './tools/schedule-load.ts';
-import { produceSteadily } from './tools/steady-producer.ts';
+import { BenchCluster } from '../cluster/bench-cluster.ts';
+import { jackdaw } from '../cluster/jackdaw.ts';
+import { beginProbe, endProbe } from '../measure/probe-link.ts';
+import { cpuSeconds, expectProc, memoryMb } from '../measure/proc.ts';
+import { BenchError } from '../run/bench-error.ts';
+import { writeSchedules } from '../tools/schedule-load.ts';
+import { produceSteadily } from '../tools/steady-producer.ts';
 
 const { values } = parseArgs({
   options: {

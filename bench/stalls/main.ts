@@ -2,7 +2,7 @@
  * Finds the operations that block a broker's event loop. Runs every kind of admin operation, one at a time, against an
  * otherwise idle cluster with 10,000 topics.
  *
- *   node dist/bench/stalls.js [--topics 10000] [--brokers 2] [--rounds 3] [--only word,word] [--quick] [--profile directory]
+ *   node dist/bench/stalls/main.js [--topics 10000] [--brokers 2] [--rounds 3] [--only word,word] [--quick] [--profile directory]
  *                             [--program jackdaw.js] [--limit-ms 20] [--out file.json]
  *
  * Each broker has a replica of every partition, and the last broker is stopped and restarted. For each operation, the program
@@ -13,12 +13,12 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { commitOffsets } from '@jackdaw/client';
-import { BenchCluster } from './cluster/bench-cluster.ts';
-import { jackdawPageCache, jackdawProgram } from './cluster/jackdaw.ts';
-import type { Side } from './cluster/side.ts';
-import { beginProbe, endProbe, type ProbeReport } from './measure/probe-link.ts';
-import { compactedTopic, createAll, members, operations, pause, sharedTopic, snapshotIntervalMs } from './stalls/operations.ts';
-import type { Operation, Stage } from './stalls/operations.ts';
+import { BenchCluster } from '../cluster/bench-cluster.ts';
+import { jackdawPageCache, jackdawProgram } from '../cluster/jackdaw.ts';
+import type { Side } from '../cluster/side.ts';
+import { beginProbe, endProbe, type ProbeReport } from '../measure/probe-link.ts';
+import { compactedTopic, createAll, members, operations, pause, sharedTopic, snapshotIntervalMs } from './operations.ts';
+import type { Operation, Stage } from './operations.ts';
 
 const { values } = parseArgs({
   options: {

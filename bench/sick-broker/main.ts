@@ -1,7 +1,7 @@
 /**
  * Measures how long one sick broker holds up writes and applications, on Jackdaw and on Kafka with their default timeouts.
  *
- *   node dist/bench/sick-broker.js [--only silent,hung-disk] [--sides jackdaw] [--clients java,librdkafka|none] [--out FILE]
+ *   node dist/bench/sick-broker/main.js [--only silent,hung-disk] [--sides jackdaw] [--clients java,librdkafka|none] [--out FILE]
  *     [--checkout DIR]    runs the Jackdaw brokers of another built checkout
  *
  * It prints each result at once, and keeps two Markdown tables in FILE up to date. It needs root, `ip`, `iptables`, `tc` and
@@ -11,12 +11,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
-import { skipIfMissing } from './run/skip.ts';
-import { libraries, type Driver } from './sick-broker/client-loads.ts';
-import { faults, type Fault } from './sick-broker/faults.ts';
-import { measure } from './sick-broker/measure.ts';
-import { choose, chooseSides, runFaults } from './sick-broker/runner.ts';
-import { formatProgress, formatTables } from './sick-broker/tables.ts';
+import { skipIfMissing } from '../run/skip.ts';
+import { libraries, type Driver } from './client-loads.ts';
+import { faults, type Fault } from './faults.ts';
+import { measure } from './measure.ts';
+import { choose, chooseSides, runFaults } from './runner.ts';
+import { formatProgress, formatTables } from './tables.ts';
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({ options: { only: text, sides: text, clients: text, checkout: text, out: text } });

@@ -1,22 +1,22 @@
 /**
  * Benchmarks `jackdaw/queue` beside BullMQ on Redis: one server each, both fsyncing every write.
  *
- *   node dist/bench/jobs.js [--jobs 30000] [--rounds 3] [--idle-seconds 30] [--no-peer]
- *   node dist/bench/jobs.js --lookup [--jobs 1000000] [--rounds 3]
+ *   node dist/bench/jobs/main.js [--jobs 30000] [--rounds 3] [--idle-seconds 30] [--no-peer]
+ *   node dist/bench/jobs/main.js --lookup [--jobs 1000000] [--rounds 3]
  *
  * After one round of warm-up, the two take turns. The producer and the worker run in this process. Prints the median of each
  * figure, and its range. Idle workers and ordered queues are measured once; BullMQ's open version has no order by key.
  * `--lookup` measures only how long Jackdaw takes to find a job among the waiting ones.
  */
 import { parseArgs } from 'node:util';
-import { startBullMqJobs } from './jobs/bullmq-jobs.ts';
-import { startJackdawJobs } from './jobs/jackdaw-jobs.ts';
-import { measureJobLookups } from './jobs/job-lookups.ts';
-import type { JobSystem } from './jobs/job-system.ts';
-import { measureIdleWorkers, runJobWorkloads, type Figures } from './jobs/job-workloads.ts';
-import { runOrderedJobs } from './jobs/ordered-jobs.ts';
-import { BenchError } from './run/bench-error.ts';
-import { skipIfMissing } from './run/skip.ts';
+import { startBullMqJobs } from './bullmq-jobs.ts';
+import { startJackdawJobs } from './jackdaw-jobs.ts';
+import { measureJobLookups } from './job-lookups.ts';
+import type { JobSystem } from './job-system.ts';
+import { measureIdleWorkers, runJobWorkloads, type Figures } from './job-workloads.ts';
+import { runOrderedJobs } from './ordered-jobs.ts';
+import { BenchError } from '../run/bench-error.ts';
+import { skipIfMissing } from '../run/skip.ts';
 
 const { values: given } = parseArgs({
   options: {

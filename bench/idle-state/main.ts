@@ -1,19 +1,19 @@
 /**
  * Fills one broker with idle state, and measures what it costs: Jackdaw with 1 GiB, and Apache Kafka with a heap of 1 GB.
  *
- *   node dist/bench/idle-state.js [--scale 0.05] [--sides jackdaw,kafka]
+ *   node dist/bench/idle-state/main.js [--scale 0.05] [--sides jackdaw,kafka]
  *
  * The broker has default settings, and gets 50,000 empty groups with 12 offsets each, 500,000 transactional ids and 1,000,000
  * pairs of producer and partition. It must keep serving, also after SIGKILL and a restart. The exit code is 1 if a side does not.
  *
- * Memory per entry is the growth of the live memory (idle-state/live-memory.ts) while that kind of state is added. Restart times
+ * Memory per entry is the growth of the live memory (live-memory.ts) while that kind of state is added. Restart times
  * run from the start of the process until all partitions that hold the state are served.
  * In a short run, the buffers of the coordinators' partitions outweigh the entries.
  */
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { Cluster, GroupConsumer } from '@jackdaw/client';
-import { HeavyBroker, sides, type Side } from '../test/heavy/broker.ts';
+import { HeavyBroker, sides, type Side } from '../../test/heavy/broker.ts';
 import {
   createEmptyGroups,
   createProducers,
@@ -24,7 +24,7 @@ import {
   expectTransactionalIds,
   resumeTransactionalId,
   type SentBatches,
-} from '../test/heavy/idle-state.ts';
+} from '../../test/heavy/idle-state.ts';
 import {
   commitTransaction,
   createTopics,
@@ -35,10 +35,10 @@ import {
   inParallel,
   produce,
   type ProducerId,
-} from '../test/heavy/requests.ts';
-import { installJava } from '../test/peer/java.ts';
-import { liveBytes, memoryProbe } from './idle-state/live-memory.ts';
-import { skipIfMissing } from './run/skip.ts';
+} from '../../test/heavy/requests.ts';
+import { installJava } from '../../test/peer/java.ts';
+import { liveBytes, memoryProbe } from './live-memory.ts';
+import { skipIfMissing } from '../run/skip.ts';
 
 interface IdleState {
   readonly oldestIds: readonly ProducerId[];

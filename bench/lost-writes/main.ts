@@ -1,7 +1,7 @@
 /**
  * Counts the acknowledged records that leader changes lose or duplicate although no broker dies, on Jackdaw and on Kafka.
  *
- *   node dist/bench/lost-writes.js [--only broken-link,restarts] [--sides jackdaw] [--checkout DIR] [--out FILE]
+ *   node dist/bench/lost-writes/main.js [--only broken-link,restarts] [--sides jackdaw] [--checkout DIR] [--out FILE]
  *
  * `--checkout` runs the Jackdaw brokers of another built checkout. The program prints each result at once, and keeps a Markdown
  * page in FILE up to date. It needs root, `ip`, `iptables`, a C compiler, a JDK and Python. Exits with 1 if Jackdaw misses a
@@ -10,14 +10,14 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { SideName } from '../test/faults/sides/side.ts';
-import { faults, type Fault } from './lost-writes/faults.ts';
-import { measure, type WriterResult } from './lost-writes/measure.ts';
-import { formatPage, formatProgress } from './lost-writes/page.ts';
-import { installDrivers } from './lost-writes/writers.ts';
-import { currentRelease } from './report/releases.ts';
-import { skipIfMissing } from './run/skip.ts';
-import { choose, chooseSides, runFaults } from './sick-broker/runner.ts';
+import type { SideName } from '../../test/faults/sides/side.ts';
+import { faults, type Fault } from './faults.ts';
+import { measure, type WriterResult } from './measure.ts';
+import { formatPage, formatProgress } from './page.ts';
+import { installDrivers } from './writers.ts';
+import { currentRelease } from '../report/releases.ts';
+import { skipIfMissing } from '../run/skip.ts';
+import { choose, chooseSides, runFaults } from '../sick-broker/runner.ts';
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({ options: { only: text, sides: text, checkout: text, out: text } });

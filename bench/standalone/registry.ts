@@ -1,7 +1,8 @@
 /**
  * Measures the schema registry's startup cost and registration rate with a large `_schemas` topic.
  *
- *   node dist/bench/registry.js [--records 1000000] [--schemas 100000] [--registrations 20000] [--callers 64] [--profile DIR]
+ *   node dist/bench/standalone/registry.js [--records 1000000] [--schemas 100000] [--registrations 20000]
+ *     [--callers 64] [--profile DIR]
  *
  * A producer fills the topic on three brokers. They are restarted first without the registry and then with it; the difference
  * is the registry's cost. Then concurrent callers, spread over all brokers, register new schemas, each of which must get a new
@@ -15,11 +16,11 @@ import { parseArgs } from 'node:util';
 import { Cluster, createTopics, Producer } from '@jackdaw/client';
 import { makeDirectory, retryUntil } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { BrokerProcess } from './cluster/broker-process.ts';
-import { jackdaw } from './cluster/jackdaw.ts';
-import type { NodePlan } from './cluster/side.ts';
-import { busyCores, cpuSeconds, expectProc, memoryMb } from './measure/proc.ts';
-import { BenchError } from './run/bench-error.ts';
+import { BrokerProcess } from '../cluster/broker-process.ts';
+import { jackdaw } from '../cluster/jackdaw.ts';
+import type { NodePlan } from '../cluster/side.ts';
+import { busyCores, cpuSeconds, expectProc, memoryMb } from '../measure/proc.ts';
+import { BenchError } from '../run/bench-error.ts';
 
 interface Version {
   readonly id: number;

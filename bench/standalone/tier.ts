@@ -7,7 +7,8 @@
  * - the speed of a consumer that reads the tier, relative to a plain download of the same objects
  * - the p99 latency of a tail consumer during that read and that download, relative to an idle broker
  *
- *   bash test/storage/run.sh seaweedfs node dist/bench/tier.js [--mb 2048] [--rounds 4] [--brokers 1] [--tail-seconds 10]
+ *   bash test/storage/run.sh seaweedfs node dist/bench/standalone/tier.js [--mb 2048] [--rounds 4]
+ *     [--brokers 1] [--tail-seconds 10]
  *
  * The three topics take turns, and each round writes an equal part of `--mb`. The backup makes a point every second, so that it
  * uploads while the producer writes. The tier is read by a separate process.
@@ -26,9 +27,9 @@ import { installNodeRsCrc32c } from '@jackdaw/codecs';
 import { until } from '@jackdaw/harness';
 import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, errorName } from '@jackdaw/protocol';
 import { listAll, openStore, resolveStoreSettings } from '@jackdaw/store';
-import { startBrokerProcesses } from '../test/tier/broker-processes.ts';
-import { cpuSeconds } from './measure/proc.ts';
-import { BenchError } from './run/bench-error.ts';
+import { startBrokerProcesses } from '../../test/tier/broker-processes.ts';
+import { cpuSeconds } from '../measure/proc.ts';
+import { BenchError } from '../run/bench-error.ts';
 
 const { values } = parseArgs({
   options: {

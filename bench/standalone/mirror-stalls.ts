@@ -2,20 +2,20 @@
  * Measures how long a mirror with many partitions blocks a broker's event loop in three phases: topic creation, replication and
  * promotion. One broker leads all partitions and replicates from another Jackdaw cluster.
  *
- *   node dist/bench/mirror-stalls.js [--topics 10000] [--partitions 1] [--limit-ms 20] [--profile directory]
+ *   node dist/bench/standalone/mirror-stalls.js [--topics 10000] [--partitions 1] [--limit-ms 20] [--profile directory]
  *
- * Reports the same metrics as stalls.ts. Exits with code 1 if an event-loop turn exceeded the limit.
+ * Reports the same metrics as bench/stalls/main.ts. Exits with code 1 if an event-loop turn exceeded the limit.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { alterConfigs, mirroredPartitions, Producer, type Cluster, type MirroredPartition } from '@jackdaw/client';
 import { until } from '@jackdaw/harness';
-import { BenchCluster } from './cluster/bench-cluster.ts';
-import { jackdawPageCache } from './cluster/jackdaw.ts';
-import { beginProbe, endProbe } from './measure/probe-link.ts';
-import { BenchError } from './run/bench-error.ts';
-import { pause } from './stalls/operations.ts';
+import { BenchCluster } from '../cluster/bench-cluster.ts';
+import { jackdawPageCache } from '../cluster/jackdaw.ts';
+import { beginProbe, endProbe } from '../measure/probe-link.ts';
+import { BenchError } from '../run/bench-error.ts';
+import { pause } from '../stalls/operations.ts';
 
 const { values } = parseArgs({
   options: {
