@@ -59,6 +59,9 @@ function resultOf(label: string, column: string): string | undefined {
   return result[header.indexOf(column)];
 }
 
+const faults = comparisonsOf('bench/sick-broker.md');
+const faultOf = (row: Row): Row | undefined => faults.find(([label]) => label === row[0]);
+
 const numberOf = (text = ''): number => Number.parseFloat(text.replaceAll(/[,*]/g, ''));
 
 function expectClose(label: string, shown: string | undefined, measured: string | undefined): void {
@@ -74,7 +77,7 @@ function expectCurrent(rows: readonly Row[]): void {
 }
 
 test('the performance page shows the current result of every headline row', () => {
-  const rows = comparisonsOf('docs/reference/performance.md');
+  const rows = comparisonsOf('docs/reference/performance.md').filter((row) => faultOf(row) === undefined);
   assert.deepEqual(
     rows.map(([label]) => label),
     [...figures.keys(), ...volumeFigures.keys()],
@@ -85,12 +88,13 @@ test('the performance page shows the current result of every headline row', () =
 test("every row of the README's benchmark table is a current result", () => {
   const rows = comparisonsOf('README.md');
   assert.ok(rows.length > 0, 'the README has no table with the columns "Jackdaw" and "Kafka VERSION"');
-  const faults = comparisonsOf('bench/sick-broker.md');
-  for (const row of rows) {
-    const fault = faults.find(([label]) => label === row[0]);
-    if (fault === undefined) expectCurrent([row]);
-    else assert.deepEqual(row, fault);
-  }
+  expectCurrent(rows);
+});
+
+test("the performance page's failover times match the results", () => {
+  const [, ...rows] = tablesOf('docs/reference/performance.md').find(([heading]) => heading?.[0]?.startsWith('fault ')) ?? [];
+  assert.ok(rows.length > 0);
+  assert.deepEqual(rows, rows.map(faultOf));
 });
 
 test('all headline rows come from one run', () => {

@@ -20,6 +20,8 @@ const besides = [
   'CHANGELOG.md',
   'SECURITY.md',
   'examples/README.md',
+  'bench/README.md',
+  'test/README.md',
   'test/faults/README.md',
 ];
 const inDocs = readdirSync(`${root}docs`, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md'));
