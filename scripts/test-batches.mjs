@@ -8,7 +8,7 @@ const filesPerBatch = 12;
 /** A test file needs its own process if it contains one of these: it changes or measures the whole process. */
 const processWide = [
   /process\.(chdir|on|once|exitCode|memoryUsage|getActiveResourcesInfo)\b/,
-  /\b(globalThis|setProbes|node:v8|monitorEventLoopDelay)\b/,
+  /\b(globalThis|setProbes|node:v8|systemPlatform\.fs|monitorEventLoopDelay)\b/,
   /process\.env\S+ = /,
   // This module closes its browser after the first test file that imports it.
   /\/browser-test\.js/,

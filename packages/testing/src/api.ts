@@ -8,7 +8,10 @@ export interface ClusterOptions {
   readonly brokers?: number;
   /** Topics to create before `startCluster` resolves, as a list of names or as options keyed by name. */
   readonly topics?: readonly string[] | Readonly<Record<string, TopicOptions>>;
-  /** The data directory. By default, a temporary directory is created, and `stop` removes it. */
+  /**
+   * The data directory. By default, a temporary directory is created, and `stop` removes it. The brokers then skip their fsyncs,
+   * unless `config` sets `jackdaw.durability`.
+   */
   readonly directory?: string;
   /**
    * Broker configs. They override the test defaults, which use short elections and no initial rebalance delay. `{id}` in a

@@ -38,6 +38,13 @@ export function expectOptions(options: ClusterOptions): void {
   for (const [name, topic] of topicsOf(topics)) expectNames(`topic ${name}`, topic, topicOptionNames);
 }
 
+const storageKeys = ['jackdaw.durability', 'log.dirs', 'log.dir', 'metadata.log.dir'];
+
+/** Whether the caller chose the durability, or a directory in which the data outlives the cluster. */
+export function needsRealSyncs({ directory, config = {} }: ClusterOptions): boolean {
+  return directory !== undefined || storageKeys.some((key) => key in config);
+}
+
 export function topicsOf(topics: NonNullable<ClusterOptions['topics']>): [name: string, options: TopicOptions][] {
   return isList(topics) ? topics.map((name) => [name, {}]) : Object.entries(topics);
 }

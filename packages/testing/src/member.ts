@@ -1,8 +1,7 @@
 /**
  * One broker of a test cluster. It can be stopped, killed and restarted with the same data and ports.
  */
-import type { Clock } from '@jackdaw/base';
-import { createLogger, loadConfig, startBroker, systemPlatform, type Broker, type BrokerServices } from '@jackdaw/broker';
+import { createLogger, loadConfig, startBroker, type Broker, type BrokerServices, type Platform } from '@jackdaw/broker';
 import type { ClusterBroker } from './cluster-options.ts';
 import type { LogTail } from './log-tail.ts';
 import { TimeSkips } from './time-skips.ts';
@@ -15,7 +14,7 @@ interface MemberOptions {
   readonly address: string;
   readonly settings: Readonly<Record<string, string>>;
   readonly log: LogTail;
-  readonly clock: Clock;
+  readonly platform: Platform;
 }
 
 export class Member implements ClusterBroker {
@@ -23,7 +22,7 @@ export class Member implements ClusterBroker {
   readonly address: string;
   readonly log: LogTail;
   readonly #settings: Readonly<Record<string, string>>;
-  readonly #clock: Clock;
+  readonly #platform: Platform;
   #broker: Broker | null = null;
   /** The running broker's services. They are set during startup, before it is serving. */
   #services: BrokerServices | null = null;
@@ -34,7 +33,7 @@ export class Member implements ClusterBroker {
     this.address = options.address;
     this.log = options.log;
     this.#settings = options.settings;
-    this.#clock = options.clock;
+    this.#platform = options.platform;
   }
 
   get broker(): Broker | null {
@@ -65,7 +64,7 @@ export class Member implements ClusterBroker {
     try {
       this.#broker = await startBroker(loaded.config, {
         logger,
-        platform: { ...systemPlatform, clock: this.#clock },
+        platform: this.#platform,
         includeProcessMetrics: false,
         onAssembled: (services) => (this.#services = services),
       });

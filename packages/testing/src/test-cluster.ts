@@ -7,7 +7,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { nodeCodecs } from '@jackdaw/broker';
+import { nodeCodecs, systemPlatform } from '@jackdaw/broker';
 import {
   Cluster,
   createQueue,
@@ -22,6 +22,7 @@ import {
 import type { ClusterLogin, NewRecord, ReadOptions, TestCluster as AnyTestCluster, TestQueueOptions } from './api.ts';
 import {
   expectOptions,
+  needsRealSyncs,
   testDefaults,
   topicsOf,
   type ClusterBroker,
@@ -37,6 +38,7 @@ import { hasNoBacklog, isDrained } from './queue-progress.ts';
 import { securedCluster, type SecuredCluster } from './secured-cluster.ts';
 import { TestClock } from './test-clock.ts';
 import { endOffsets, hasCaughtUp, readTopic } from './topic-reads.ts';
+import { withoutSyncs } from './unsynced-platform.ts';
 
 /** The default timeout of the `waitFor…` methods. */
 const defaultTimeoutMs = 20_000;
@@ -301,6 +303,7 @@ function membersOf(
   const portOf = (id: number): number => ports.ports[id - 1] as number;
   const protocol = secured === null ? 'PLAINTEXT' : 'SASL_SSL';
   const controllerPortOf = (id: number): number => ports.ports[ids.length + id - 1] as number;
+  const platform = { ...(needsRealSyncs(options) ? systemPlatform : withoutSyncs(systemPlatform)), clock };
   return ids.map((id) => {
     const own = Object.entries(options.config ?? {}).map(([key, value]) => [key, String(value).replaceAll('{id}', String(id))]);
     const registryPort = ports.ports[2 * ids.length + id - 1];
@@ -314,6 +317,6 @@ function membersOf(
       ...(Object.fromEntries(own) as Record<string, string>),
       ...(registryPort !== undefined && { 'schema.registry.port': String(registryPort) }),
     };
-    return new Member({ id, address: `127.0.0.1:${portOf(id)}`, settings, clock, log: new LogTail(options.log ?? 'silent') });
+    return new Member({ id, address: `127.0.0.1:${portOf(id)}`, settings, platform, log: new LogTail(options.log ?? 'silent') });
   });
 }

@@ -22,7 +22,8 @@ async function crashAll(cluster: TestCluster): Promise<void> {
 }
 
 test('A17, A18: in fsync mode a crash of all brokers loses no record and causes no unclean election', async () => {
-  const cluster = await startCluster({ brokers: 3, config: { 'admin.port': '0' }, topics: { orders: { partitions: 3 } } });
+  const config = { 'admin.port': '0', 'jackdaw.durability': 'fsync' };
+  const cluster = await startCluster({ brokers: 3, config, topics: { orders: { partitions: 3 } } });
   try {
     await cluster.produce(
       'orders',

@@ -8,7 +8,7 @@ let cluster: TestCluster;
 
 before(async () => {
   const topics = { orders: { partitions: 3, configs: { 'min.insync.replicas': '2' } } };
-  cluster = await startCluster({ brokers: 3, topics, config: { 'admin.port': '0' } });
+  cluster = await startCluster({ brokers: 3, topics, config: { 'admin.port': '0', 'jackdaw.durability': 'fsync' } });
   const records = Array.from({ length: 30 }, (_, i) => ({ partition: i % 3, value: `value ${i}` }));
   await cluster.produce('orders', records);
   await cluster.messages('orders', { count: 30 });

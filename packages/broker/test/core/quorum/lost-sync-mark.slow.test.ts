@@ -12,7 +12,7 @@ const electionTimeoutMs = 300;
 
 async function startThree(t: TestContext): Promise<TestCluster> {
   const config = { 'controller.quorum.election.timeout.ms': electionTimeoutMs };
-  const cluster = await startCluster({ brokers: 3, topics: ['orders'], config });
+  const cluster = await startCluster({ brokers: 3, topics: ['orders'], config: { ...config, 'jackdaw.durability': 'fsync' } });
   t.after(() => cluster.stop());
   await cluster.waitForIsr('orders', 3);
   return cluster;

@@ -28,7 +28,7 @@ interface Fixture {
 async function startThree(t: TestContext): Promise<Fixture> {
   // The election after the recovery waits this long for the other brokers, which must be enough for them to start.
   const config = { 'broker.session.timeout.ms': 6_000, 'controller.quorum.election.timeout.ms': 1_000 };
-  const cluster = await startCluster({ brokers: 3, topics: ['orders'], config });
+  const cluster = await startCluster({ brokers: 3, topics: ['orders'], config: { ...config, 'jackdaw.durability': 'fsync' } });
   t.after(() => cluster.stop());
   const addresses = cluster.brokers.map(({ broker }) => `127.0.0.1:${broker?.rpcPort}`);
   const configOf = (id: number): BrokerConfig => {
@@ -189,7 +189,7 @@ test('a new node joins a recovered quorum, and gets an id that the lost metadata
 });
 
 test('empty nodes join the quorum at their bootstrap servers, although they could form one of their own', async (t) => {
-  const cluster = await startCluster({ brokers: 1 });
+  const cluster = await startCluster({ brokers: 1, config: { 'jackdaw.durability': 'fsync' } });
   t.after(() => cluster.stop());
   const { rpcPort, clusterId } = cluster.broker(1).broker ?? assert.fail('not running');
   const ports = await freePorts(5);
