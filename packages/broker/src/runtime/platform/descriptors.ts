@@ -3,6 +3,7 @@
  * whether with connections or with partitions. Sealed segments, which stay open for later reads, may use half of the share
  * reserved for files, and active segments an eighth.
  */
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { OpenSegmentsLimits } from '@jackdaw/log';
 
@@ -29,10 +30,19 @@ export function activeSegmentLimits(maxDescriptors: number): Pick<OpenSegmentsLi
 
 /** Returns the process's open file limit (`ulimit -n`), or infinity if it is unknown. */
 export function descriptorLimit(): number {
+  if (process.platform === 'win32') return Number.POSITIVE_INFINITY;
   try {
     const soft = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
     return soft === undefined ? Number.POSITIVE_INFINITY : Number(soft);
   } catch {
-    return Number.POSITIVE_INFINITY;
+    return descriptorLimitFromShell();
   }
+}
+
+/** Asks a shell, which inherits this process's limit. macOS also enforces `kern.maxfilesperproc`, which may be lower. */
+export function descriptorLimitFromShell(): number {
+  const script = 'ulimit -n; /usr/sbin/sysctl -n kern.maxfilesperproc';
+  const { stdout, error } = spawnSync('/bin/sh', ['-c', script], { encoding: 'utf8' });
+  const limits = error === undefined ? (stdout.match(/^\d+$/gm) ?? []) : [];
+  return limits.reduce((lowest, limit) => Math.min(lowest, Number(limit)), Number.POSITIVE_INFINITY);
 }
