@@ -64,7 +64,7 @@ say "The producer saw only a brief delay"
 wait "$producer"
 producer=
 cat "$produced"
-read_back=$(client consume "$topic" --from-beginning --exit --quiet | sort -n | uniq | wc -l)
+read_back=$(client consume "$topic" --from-beginning --exit --quiet | sort -n | uniq | wc -l | tr -d ' ')
 echo "$read_back of $records records were read back"
 client topic describe "$topic" --partitions
 [[ $read_back == "$records" ]] || exit 1

@@ -40,7 +40,7 @@ const virtualRoot = process.platform === 'win32' ? 'c:/regexps' : '/regexps';
 
 /** Returns the product's source files, relative to `packages`. The simulator reads only its own output. */
 function productFiles() {
-  const folders = readdirSync(packages).flatMap((name) => (name === 'sim' ? [] : [`${name}/src`]));
+  const folders = readdirSync(packages).flatMap((name) => (name === 'sim' || name.startsWith('.') ? [] : [`${name}/src`]));
   return [...folders, 'console/pages'].flatMap((folder) =>
     readdirSync(packages + folder, { recursive: true, encoding: 'utf8' })
       .filter((path) => /\.tsx?$/.test(path))

@@ -11,6 +11,9 @@ import { programsOfStep, steps, suiteNames } from './ci-steps.ts';
 import { root } from './manual.ts';
 
 const needsBash = { skip: process.platform === 'win32' && 'needs bash' };
+/** macOS ships with bash 3.2 and without `timeout`. */
+const hasRunnerTools = spawnSync('bash', ['-c', '((BASH_VERSINFO[0] >= 4)) && timeout --version']).status === 0;
+const needsRunner = { skip: needsBash.skip || (!hasRunnerTools && '.ci/run needs bash 4 or later and GNU timeout') };
 
 function run(file: string, args: readonly string[]) {
   const { status, stdout, stderr } = spawnSync(file, args, { cwd: root, encoding: 'utf8' });
@@ -26,7 +29,7 @@ test('every program that a CI step starts exists', () => {
   );
 });
 
-test('a CI step whose program or script is missing fails', needsBash, (context) => {
+test('a CI step whose program or script is missing fails', needsRunner, (context) => {
   const emptyTree = mkdtempSync(join(tmpdir(), 'jackdaw-ci-'));
   context.after(() => rmSync(emptyTree, { recursive: true }));
   cpSync(`${root}.ci`, join(emptyTree, '.ci'), { recursive: true });
@@ -53,7 +56,7 @@ function stepsInSummary(output: string) {
   return [...output.matchAll(/^(.+?) +\d+ s +\d+ s CPU/gm)].map(([, name]) => name);
 }
 
-test('a skipped step fails the run only with --strict', needsBash, (context) => {
+test('a skipped step fails the run only with --strict', needsRunner, (context) => {
   const gateSteps = ['step "needs Java" 1 skip no Java'];
   const lenient = runGate(context, gateSteps);
   assert.deepEqual([lenient.status, lenient.output.endsWith('0 passed, 0 failed, 1 skipped\n')], [0, true]);
@@ -61,7 +64,7 @@ test('a skipped step fails the run only with --strict', needsBash, (context) => 
   assert.deepEqual([strict.status, strict.output.endsWith('0 passed, 1 failed, 0 skipped\n')], [1, true]);
 });
 
-test('a step that skips a part fails with --strict', needsBash, (context) => {
+test('a step that skips a part fails with --strict', needsRunner, (context) => {
   const gateSteps = ['verdict: kept; SKIPPED: bridge', 'ℹ skipped 2', '﹣ a suite # needs root', 'ℹ skipped 0'].map(
     (line, i) => `step s${i} 1 echo '${line}'`,
   );
@@ -69,7 +72,7 @@ test('a step that skips a part fails with --strict', needsBash, (context) => {
   assert.match(runGate(context, gateSteps, ['--strict']).output, /^1 passed, 3 failed/m);
 });
 
-test('--resume repeats only the steps that have not passed in full', needsBash, (context) => {
+test('--resume repeats only the steps that have not passed in full', needsRunner, (context) => {
   const tree = treeWith(context, ['step once 1 mkdir made', 'step fixed 1 test -e fix']);
   const resume = (...args: string[]) => run(join(tree, '.ci/run'), ['--resume', ...args]);
   assert.match(resume('--product', '0').output, /^1 passed, 1 failed/m);
@@ -89,7 +92,7 @@ test('every fault belongs to a step', () => {
   );
 });
 
-test('--release is strict, and continues from the results and checkpoints in .ci/release alone', needsBash, (context) => {
+test('--release is strict, and continues from the results and checkpoints in .ci/release alone', needsRunner, (context) => {
   const tree = treeWith(context, [
     'step once 1 mkdir made',
     'step long 1 echo $(checkpoint --resume seeds.json)',
@@ -128,7 +131,7 @@ test('one step runs every mutant', () => {
   assert.equal(commands.filter((command) => !/--(only|sample|tries|seeds|minutes|with)\b/.test(command)).length, 1);
 });
 
-test('a background step runs beside the next step, and its failure fails the run', needsBash, (context) => {
+test('a background step runs beside the next step, and its failure fails the run', needsRunner, (context) => {
   const { status, output } = runGate(context, [
     `background_step waits 1 bash -c 'until [[ -e flag ]]; do sleep 0.01; done; echo saw the flag; exit 3'`,
     'step signals 1 touch flag',
@@ -149,7 +152,7 @@ const rotatingSteps = [
   'step image 1 true',
 ];
 
-test('--product runs the gate, and then one rotation of the other steps side by side', needsBash, (context) => {
+test('--product runs the gate, and then one rotation of the other steps side by side', needsRunner, (context) => {
   const even = runGate(context, rotatingSteps, ['--product', '6']);
   assert.deepEqual([even.status, stepsInSummary(even.output)], [0, ['first', 'waits', 'signals', 'sizes', 'even']]);
   assert.deepEqual(even.output.match(/^size .*/gm), ['size 10, part 3/4']);
@@ -158,7 +161,7 @@ test('--product runs the gate, and then one rotation of the other steps side by 
   assert.deepEqual([odd.status, stepsInSummary(odd.output).at(-1)], [1, 'odd']);
 });
 
-test('without --product, every step of a suite runs in full', needsBash, (context) => {
+test('without --product, every step of a suite runs in full', needsRunner, (context) => {
   const { output } = runGate(context, ['suite product test', ...rotatingSteps.slice(3)], ['--suite', 'product']);
   assert.deepEqual(stepsInSummary(output), ['signals', 'sizes', 'even', 'odd']);
   assert.match(output, /^size 100, part 1\/1$/m);
@@ -174,7 +177,7 @@ test('eight rotations cover every part and every turn', () => {
   }
 });
 
-test('--changed runs only the suites whose inputs differ from the commit', needsBash, (context) => {
+test('--changed runs only the suites whose inputs differ from the commit', needsRunner, (context) => {
   const tree = treeWith(context, rotatingSteps);
   const git = (...args: string[]) =>
     run('git', ['-C', tree, '-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args]);
@@ -195,7 +198,7 @@ test('every input of a suite exists', needsBash, () => {
   assert.deepEqual(run('bash', ['-c', `${check}; ${ignored}; source .ci/steps.sh`]), { status: 0, output: '' });
 });
 
-test('a misspelled suite or step is rejected before anything runs', needsBash, () => {
+test('a misspelled suite or step is rejected before anything runs', needsRunner, () => {
   assert.deepEqual(run(`${root}.ci/run`, ['--suite', 'fuzz', 'fuz']), {
     status: 2,
     output: "no suite is named 'fuz'; .ci/run --list shows them\n",

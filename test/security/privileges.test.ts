@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { skipWithoutSecondLoopback } from '@jackdaw/harness';
 import { root } from '../tidy/source-tree.ts';
 import { clientRows } from './client-rows.ts';
 import { allowedTokenUrl, configRows } from './config-rows.ts';
@@ -12,6 +13,7 @@ import { schemaRows } from './schema-rows.ts';
 import { startTenants, type Tenants } from './tenants.ts';
 
 const rows = { ...configRows, ...groupRows, ...deliveryRows, ...schemaRows, ...httpRows, ...clientRows };
+const skips = new Map([['Use the cookie of a console session from another address', await skipWithoutSecondLoopback()]]);
 let tenants: Tenants;
 
 before(async () => {
@@ -28,4 +30,6 @@ test('the documented privilege table has exactly the tested rows', () => {
   );
 });
 
-for (const [action, check] of Object.entries(rows)) test(action, { timeout: 120_000 }, () => check(tenants));
+for (const [action, check] of Object.entries(rows)) {
+  test(action, { timeout: 120_000, skip: skips.get(action) ?? false }, () => check(tenants));
+}

@@ -27,7 +27,7 @@ export interface Violation {
 }
 
 /** Build output and caches at any depth; local data at the top level only, because `packages/schemas/src/data` is source. */
-const generatedPattern = /^(\.git|data|tmp)$|(^|\/)(node_modules|dist|dist-test|__pycache__)$/;
+const generatedPattern = /^(\.git|data|tmp)$|(^|\/)(node_modules|dist|dist-test|__pycache__|\.DS_Store)$/;
 /** Recorded inputs and results, which are not written by hand. */
 const recordedPattern = /^(bench\/results|package-lock\.json|test\/fuzz\/(corpus|regressions))$|\/testdata$/;
 

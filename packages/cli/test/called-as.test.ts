@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { shellQuote } from '../src/invocation.ts';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const bin = join(root, 'packages/cli/bin/jackdaw.js');
@@ -40,8 +41,8 @@ test('in a repository clone, hints use the path by which the command was invoked
   assert.equal(nameIn({ program: ['bin/jackdaw'], cwd: root }), 'bin/jackdaw');
   assert.equal(nameIn({ program: ['node', 'packages/cli/bin/jackdaw.js'], cwd: root }), 'node packages/cli/bin/jackdaw.js');
   const elsewhere = temporary(context);
-  assert.equal(nameIn({ program: ['node', bin], cwd: elsewhere }), `node ${bin}`);
-  assert.equal(nameIn({ program: [join(root, 'bin/jackdaw')], cwd: elsewhere }), join(root, 'bin/jackdaw'));
+  assert.equal(nameIn({ program: ['node', bin], cwd: elsewhere }), `node ${shellQuote(bin)}`);
+  assert.equal(nameIn({ program: [join(root, 'bin/jackdaw')], cwd: elsewhere }), shellQuote(join(root, 'bin/jackdaw')));
   assert.equal(nameIn({ program: ['./jackdaw'], cwd: join(root, 'bin') }), './jackdaw');
 });
 
@@ -54,6 +55,6 @@ test('hints use npx only inside a project that has the command installed', (cont
   assert.equal(nameIn({ program: [link], cwd: join(project, 'src') }), 'npx jackdaw');
   assert.equal(nameIn({ program: ['node', bin], cwd: project, env: { npm_command: 'run-script' } }), 'npx jackdaw');
   const elsewhere = temporary(context);
-  assert.equal(nameIn({ program: [link], cwd: elsewhere }), link);
-  assert.equal(nameIn({ program: ['node', bin], cwd: elsewhere, env: { npm_command: 'run-script' } }), `node ${bin}`);
+  assert.equal(nameIn({ program: [link], cwd: elsewhere }), shellQuote(link));
+  assert.equal(nameIn({ program: ['node', bin], cwd: elsewhere, env: { npm_command: 'run-script' } }), `node ${shellQuote(bin)}`);
 });

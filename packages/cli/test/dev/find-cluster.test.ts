@@ -38,7 +38,7 @@ test('without a default cluster, commands use ./data and include it in their hin
   assert.match((await dev('status')).stderr, /NO_CLUSTER/);
   makeCluster(ofStart, 'of-start');
   assert.match((await dev('status', '-o', 'json')).stdout, /"clusterId": "of-start"/);
-  assert.match((await dev('kill', '1')).stderr, /hint: start it with `.*jackdaw\.js dev start 1 --data-dir data`/);
+  assert.match((await dev('kill', '1')).stderr, /hint: start it with `.*jackdaw\.js'? dev start 1 --data-dir data`/);
 });
 
 test('the default cluster takes precedence, and --clean requires --data-dir for any other', async (context) => {

@@ -16,7 +16,7 @@ const packages = fileURLToPath(new URL('../../../../', import.meta.url));
 function marksIn(mark: string): Map<string, string[]> {
   const call = new RegExp(`\\b${mark}\\(([^;{]*?)\\)`, 'g');
   const found = new Map<string, string[]>();
-  for (const name of readdirSync(packages)) {
+  for (const name of readdirSync(packages).filter((entry) => !entry.startsWith('.'))) {
     for (const file of sourcesOf(`${packages}${name}/src/`)) {
       for (const [, argument = ''] of readFileSync(file, 'utf8').matchAll(call)) {
         for (const [, single, double] of argument.matchAll(/'([^']*: [^']*)'|"([^"]*: [^"]*)"/g)) {

@@ -5,10 +5,13 @@ import { connect as connectTcp, type AddressInfo, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect, createServer } from 'node:tls';
+import { skipWithoutSecondLoopback } from '@jackdaw/harness';
 import { issueCertificate } from '@jackdaw/pki';
 import { maxHandshakesPerAddress, paceHandshakes } from '../../../src/core/security/handshake-pacing.ts';
 
-test('handshakes beyond the limit wait for a free slot, and other addresses do not wait', async (context) => {
+const skip = await skipWithoutSecondLoopback();
+
+test('handshakes beyond the limit wait for a free slot, and other addresses do not wait', { skip }, async (context) => {
   const validity = { notBefore: new Date(0), notAfter: new Date(Date.now() + 86_400_000) };
   const { key, certificate } = issueCertificate({ commonName: 'broker', usage: 'both', ...validity });
   const server = createServer({ key, cert: certificate }, (socket) => socket.on('error', () => undefined).write('hello'));
