@@ -221,11 +221,14 @@ step "all clients with TLS and SASL: Java" 25 program $matrix --secure --only ja
 step "all clients with TLS and SASL: the others" 25 program $matrix --secure \
   --only confluent-kafka,kafka-python,kafkajs,franz-go,sarama
 
-suite weekly_node 'all tests, on the oldest supported Node.js and on the newest LTS'
-step "oldest Node.js: npm test" 20 bash test/install/with-node.sh 20.19 npm test
+suite weekly_node 'all tests, on the oldest supported Node.js and on the newest, also as an ordinary user'
+# As on a developer's machine, npm test runs without root, in a path with spaces and accents.
+as_user='bash test/install/as-user.sh'
+step "oldest Node.js: npm test" 20 bash test/install/with-node.sh 20.19 $as_user npm test
 step "oldest Node.js: slow files" 90 bash test/install/with-node.sh 20.19 npm run test:slow
-step "newest LTS: npm test" 20 bash test/install/with-node.sh lts npm test
+step "newest LTS: npm test" 20 bash test/install/with-node.sh lts $as_user npm test
 step "newest LTS: slow files" 90 bash test/install/with-node.sh lts npm run test:slow
+step "newest Node.js: npm test" 20 bash test/install/with-node.sh latest $as_user npm test
 
 suite weekly_seeds 'enough simulator seeds to require every coverage point'
 step "simulator: 5,000 seeds" 300 program $sim --seeds 5000 --first-seed $((first_seed + 1000)) $(checkpoint --resume seeds.json)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a command with another Node.js version first on the PATH.
 #
-#   with-node.sh VERSION COMMAND...    VERSION is a release line such as 24 or 20.19, or `lts` for the newest LTS
+#   with-node.sh VERSION COMMAND...    VERSION is a release line such as 24 or 20.19, `lts` for the newest LTS, or `latest`
 #
 # Exits with the command's code, or with 77 and a line that says "SKIPPED:" if that version is not available.
 set -euo pipefail
