@@ -17,7 +17,7 @@ import { expectValidEncoding } from './input/argument-encoding.ts';
 import { expectWritten, isBrokenPipe, openStdout } from './output/stdout.ts';
 import { wantsColor } from './output/style.ts';
 import { ParseFailure, parseCommandLine, type Selection } from './parser.ts';
-import { connectionSettings } from './settings.ts';
+import { connectionSettings, resolveBootstrap } from './settings.ts';
 import { exampleHint, explainParseFailure } from './usage-errors.ts';
 
 export function run(argv: readonly string[]): Promise<number> {
@@ -107,6 +107,7 @@ function openContext({ args, hasGracefulShutdown, connect: connectSelected }: Se
   const connect = async (options: ConnectOptions): Promise<Cluster> => {
     const clientOptions = {
       ...settings.client,
+      bootstrapServers: await resolveBootstrap(settings, process.env, (notice) => out.note(notice)),
       clientId: 'jackdaw-cli',
       deadlineMs: timeoutMs,
       requestTimeoutMs: timeoutMs,

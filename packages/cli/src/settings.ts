@@ -22,6 +22,8 @@ import { SavedLogin } from './login/saved-login.ts';
 
 export interface ConnectionSettings {
   readonly bootstrap: string;
+  /** True if the user gave no address. */
+  readonly isDefaultAddress: boolean;
   readonly client: Pick<ClientOptions, 'bootstrapServers' | 'tls' | 'sasl'>;
   /** Null unless the properties configure single sign-on. */
   readonly login: SavedLogin | null;
@@ -57,7 +59,7 @@ export function connectionSettings(
   const secrets = { env, readFile: readTextFile };
   const properties = effectiveProperties(sources, secrets);
   addJaasFileLogin(properties, secrets);
-  const { bootstrap, warnings } = chooseBootstrap({
+  const { bootstrap, isDefaultAddress, warnings } = chooseBootstrap({
     option: args['bootstrap-server'],
     env,
     commandLine,
@@ -87,6 +89,7 @@ export function connectionSettings(
   };
   return {
     bootstrap,
+    isDefaultAddress,
     client,
     login,
     properties,
@@ -96,6 +99,19 @@ export function connectionSettings(
     proxy,
     warnings: [...sources.flatMap((source) => source.warnings), ...warnings, ...securityWarnings],
   };
+}
+
+/** Returns the servers to connect to. If the user gave no address, these may be a development cluster's other brokers. */
+export async function resolveBootstrap(
+  settings: ConnectionSettings,
+  env: Env,
+  notify?: (notice: string) => void,
+): Promise<string> {
+  if (!settings.isDefaultAddress) return settings.bootstrap;
+  const { findFallback } = await import('./dev/fallback-brokers.ts');
+  const fallback = await findFallback(env);
+  if (fallback !== undefined) notify?.(fallback.notice);
+  return fallback?.bootstrapServers ?? settings.bootstrap;
 }
 
 export function expectLogin({ login }: ConnectionSettings): SavedLogin {

@@ -26,7 +26,7 @@ import { defineCommand, type Context } from '../command.ts';
 import { exitCodes } from '../failure.ts';
 import { assessCluster } from '../health-facts.ts';
 import { saturatedBrokers } from '../loop-saturation.ts';
-import { connectionSettings } from '../settings.ts';
+import { connectionSettings, resolveBootstrap } from '../settings.ts';
 import type { Tone } from '../output/style.ts';
 
 interface Finding {
@@ -38,7 +38,9 @@ interface Finding {
 
 export const command = defineCommand({
   build: (yargs) => yargs,
-  run: async (_args, context) => {
+  run: async (_args, given) => {
+    const settings = connectionSettings(given.globals, given.env);
+    const context = { ...given, bootstrap: await resolveBootstrap(settings, given.env, (notice) => given.out.note(notice)) };
     const found: Finding[] = missingDependencies().map((text) => ({ verdict: 'warn', step: 'installation', text }));
     const reached = await checkBootstrap(context, found);
     if (reached) await checkBrokers(context, found);
@@ -67,6 +69,7 @@ function clientOptions(context: Context): Parameters<typeof Cluster.connect>[0] 
   const timeoutMs = Math.min(context.timeoutMs, 5_000);
   return {
     ...connectionSettings(context.globals, context.env).client,
+    bootstrapServers: context.bootstrap,
     connectTimeoutMs: timeoutMs,
     requestTimeoutMs: timeoutMs,
     deadlineMs: timeoutMs,

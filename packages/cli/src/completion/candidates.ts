@@ -7,7 +7,7 @@ import type { Cluster, listGroups, listTopics } from '@jackdaw/client';
 import type { CommandEntry } from '../command.ts';
 import { groups, namesOf, singles } from '../manifest.ts';
 import { outputFormats } from '../output/output.ts';
-import { connectionSettings } from '../settings.ts';
+import { connectionSettings, resolveBootstrap } from '../settings.ts';
 import { shells } from './scripts.ts';
 import { findEntry, optionNames } from '../typed-command.ts';
 
@@ -82,6 +82,7 @@ async function withCluster(
   );
   const cluster = await client.Cluster.connect({
     ...settings.client,
+    bootstrapServers: await resolveBootstrap(settings, process.env),
     connectTimeoutMs: timeoutMs,
     requestTimeoutMs: timeoutMs,
     deadlineMs: timeoutMs,

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Invocation } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
+import { defaultPort, recordDefaultPortOwner } from './default-port.ts';
 import { diskDelayFile, resetDiskDelay } from './disk-delay.ts';
 import { identityOf, isWindows, signalProcess, stateOf, type ProcessIdentity } from './process-identity.ts';
 import { securityFile, withOwnLogin } from './security.ts';
@@ -84,6 +85,7 @@ export interface SpawnOptions {
 /** Spawns the broker and returns its process identity without waiting for it to serve clients. */
 export function spawnBroker(state: DevState, broker: DevBroker, surroundings: SpawnOptions): ProcessIdentity {
   mkdirSync(broker.dataDir, { recursive: true });
+  if (broker.port === defaultPort) recordDefaultPortOwner(dirname(broker.dataDir), surroundings.env);
   resetDiskDelay(broker);
   const diskDelay = ['--dev-disk-delay', diskDelayFile(broker)];
   const bin = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));

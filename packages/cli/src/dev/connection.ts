@@ -1,7 +1,7 @@
 /**
  * Connects to a development cluster, ignoring the global connection options.
  */
-import { Cluster, KafkaError } from '@jackdaw/client';
+import { Cluster, KafkaError, type ClientOptions } from '@jackdaw/client';
 import type { Context } from '../command.ts';
 import { CommandError } from '../failure.ts';
 import { stateOf } from './process-identity.ts';
@@ -47,4 +47,20 @@ export async function isLoginValid(
     // Only an authentication failure shows that the credentials are invalid.
     return !(error instanceof KafkaError && error.codeName === 'SASL_AUTHENTICATION_FAILED');
   }
+}
+
+/** A local broker responds within milliseconds, so anything slower is stuck or not a broker. */
+const probeTimeoutMs = 2_000;
+
+/** Returns the cluster id of the broker on the port, or undefined if no broker responds. */
+export async function clusterIdAt(
+  port: number,
+  security: Pick<ClientOptions, 'tls' | 'sasl'> = {},
+): Promise<string | null | undefined> {
+  const timeouts = { connectTimeoutMs: probeTimeoutMs, requestTimeoutMs: probeTimeoutMs, deadlineMs: probeTimeoutMs };
+  const cluster = await Cluster.connect({ bootstrapServers: `127.0.0.1:${port}`, ...security, ...timeouts }).catch(
+    () => undefined,
+  );
+  await cluster?.close();
+  return cluster?.clusterId;
 }

@@ -5,21 +5,18 @@
  * The metadata holds the addresses at which the brokers last registered. Until the copy's brokers register again, they would
  * connect to the original at those addresses, mistake it for their own cluster and fetch from its partitions.
  */
-import { Cluster } from '@jackdaw/client';
 import { shellQuote } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
+import { clusterIdAt } from './connection.ts';
 import { stateOf } from './process-identity.ts';
 import type { DevState } from './state-format.ts';
 import { originalOf } from './state.ts';
-
-/** The probe timeout. A local broker responds within milliseconds, so anything slower is stuck or not a broker. */
-const timeoutMs = 2_000;
 
 /** Throws if a broker with the same cluster id is serving on a former port or on a stopped broker's port. */
 export async function expectNoCopyRunning(directory: string, state: DevState): Promise<void> {
   const stopped = state.brokers.filter((broker) => stateOf(broker.process) === 'stopped').map((broker) => broker.port);
   const ports = [...new Set([...(state.formerPorts ?? []), ...stopped])];
-  const ids = await Promise.all(ports.map(clusterIdAt));
+  const ids = await Promise.all(ports.map((port) => clusterIdAt(port)));
   const at = ids.indexOf(state.clusterId);
   if (at < 0) return;
   const original = originalOf(directory, state);
@@ -33,12 +30,4 @@ export async function expectNoCopyRunning(directory: string, state: DevState): P
       `${original === undefined ? '' : `, with \`jackdaw dev down --data-dir ${shellQuote(original)}\``}; you can ` +
       'restart it once this copy is running on different ports (--port)',
   });
-}
-
-/** Returns the cluster id of the broker on the port, or undefined if no broker responds. */
-async function clusterIdAt(port: number): Promise<string | null | undefined> {
-  const options = { connectTimeoutMs: timeoutMs, requestTimeoutMs: timeoutMs, deadlineMs: timeoutMs };
-  const cluster = await Cluster.connect({ bootstrapServers: `127.0.0.1:${port}`, ...options }).catch(() => undefined);
-  await cluster?.close();
-  return cluster?.clusterId;
 }

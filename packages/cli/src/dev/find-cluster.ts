@@ -16,10 +16,16 @@ const npmStartDirectory = 'data';
  */
 export function clusterDirectory(given: string | undefined, { env, out }: Pick<Context, 'env' | 'out'>): string {
   const usual = devDirectory(given, env);
+  const found = given === undefined ? likeliestDirectory(env) : usual;
+  if (found !== usual) out.nameCluster(npmStartDirectory);
+  return found;
+}
+
+/** Returns the directory that `clusterDirectory` chooses without `--data-dir`. */
+export function likeliestDirectory(env: Context['env']): string {
+  const usual = devDirectory(undefined, env);
   const ofStart = resolve(npmStartDirectory);
-  if (given !== undefined || usual === ofStart || rankDirectory(ofStart) <= rankDirectory(usual)) return usual;
-  out.nameCluster(npmStartDirectory);
-  return ofStart;
+  return usual === ofStart || rankDirectory(ofStart) <= rankDirectory(usual) ? usual : ofStart;
 }
 
 /** Ranks a directory: 0 if it has no cluster, 1 if its cluster is stopped, and 2 if it is running. */

@@ -8,6 +8,8 @@ import { lookup } from 'node:dns/promises';
 import { createServer } from 'node:net';
 import { maxOf } from '@jackdaw/base';
 import { CommandError, UsageError } from '../failure.ts';
+import { defaultPort } from './default-port.ts';
+import { loopbackAddresses, probePort } from './port-probe.ts';
 
 export interface PortPlan {
   readonly count: number;
@@ -32,7 +34,6 @@ export interface BrokerPorts {
 
 const grpcOffset = 100;
 const firstAdminPort = 9644;
-const usualKafkaPort = 9092;
 const firstRegistryPort = 8081;
 /** An out-of-range port number, used as a preference that means "any free port". */
 const anywhere = 65_536;
@@ -59,7 +60,7 @@ export async function choosePorts(plan: PortPlan): Promise<BrokerPorts[]> {
   }
   // Use the default schema registry port only with the default Kafka port. A user who runs several clusters usually sets only
   // their Kafka ports, and clusters that start together would race for the same registry port.
-  const first = plan.kafkaPort === usualKafkaPort ? firstRegistryPort : anywhere;
+  const first = plan.kafkaPort === defaultPort ? firstRegistryPort : anywhere;
   return withRegistryPorts(result, { taken, explicit: plan.registryPort, first });
 }
 
@@ -131,8 +132,37 @@ async function choose(explicit: number | undefined, index: number, { preferred, 
   return port;
 }
 
-export async function expectFree(port: number, what: string, hint: string): Promise<void> {
-  if (!(await isFree(port))) throw new CommandError('PORT_IN_USE', `port ${port} (${what}) is already in use`, { hint });
+/**
+ * Throws if another program has taken one of the ports of a broker that is about to start. A `--set` in `sets` replaces the
+ * admin or schema registry port, and may turn it off.
+ */
+export async function expectPortsFree(
+  broker: BrokerPorts & { readonly id: number },
+  sets: readonly string[],
+  hint: string,
+): Promise<void> {
+  await expectFree(broker.port, 'Kafka', hint);
+  const portOf = (key: string, chosen = -1): number => {
+    const given = sets.findLast((set) => set.startsWith(`${key}=`))?.slice(key.length + 1);
+    return given === undefined ? chosen : Number(given.replaceAll('{id}', String(broker.id)));
+  };
+  const ports = {
+    gRPC: broker.grpcPort,
+    admin: portOf('admin.port', broker.adminPort),
+    'schema registry': portOf('schema.registry.port', broker.registryPort),
+  };
+  for (const [what, port] of Object.entries(ports)) {
+    const isPort = Number.isInteger(port) && port > 0 && port < anywhere;
+    if (isPort && (await probePort(port)) === 'open') throw portInUse(port, what, hint);
+  }
+}
+
+async function expectFree(port: number, what: string, hint: string): Promise<void> {
+  if (!(await isFree(port))) throw portInUse(port, what, hint);
+}
+
+function portInUse(port: number, what: string, hint: string): CommandError {
+  return new CommandError('PORT_IN_USE', `port ${port} (${what}) is already in use`, { hint });
 }
 
 /**
@@ -148,7 +178,11 @@ export async function clientHost(): Promise<string> {
 
 /** Whether the port is free on both 127.0.0.1 and ::1. Otherwise `localhost` would lead some clients to another process. */
 async function isFree(port: number): Promise<boolean> {
-  return (await isFreeAt('127.0.0.1', port)) && (await isFreeAt('::1', port));
+  for (const host of loopbackAddresses) {
+    // On macOS and Windows, the bind succeeds even if another program listens on all interfaces, so also try to connect.
+    if (!(await isFreeAt(host, port)) || (await probePort(port, host)) === 'open') return false;
+  }
+  return true;
 }
 
 async function isFreeAt(host: string, port: number): Promise<boolean> {
@@ -164,7 +198,7 @@ async function isFreeAt(host: string, port: number): Promise<boolean> {
 async function anyFree(): Promise<number> {
   for (;;) {
     const port = await listen('127.0.0.1', 0);
-    if (await isFreeAt('::1', port)) return port;
+    if (await isFree(port)) return port;
   }
 }
 

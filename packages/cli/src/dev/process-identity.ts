@@ -3,8 +3,11 @@
  *
  * On Linux, the start time and state come from /proc/PID/stat. On macOS and other Unix systems they come from `ps`. Windows
  * offers neither, so there a process is identified by a file that it holds open.
+ *
+ * `ps` prints the start time in the caller's time zone and locale, and no release has recorded which those were. So a process
+ * also matches if its command line has the arguments that distinguish it.
  */
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { CommandError } from '../failure.ts';
 import { isRunning, signalWindowsProcess } from './windows-process.ts';
@@ -13,6 +16,8 @@ export interface ProcessIdentity {
   readonly pid: number;
   /** An opaque value that distinguishes processes with the same pid. On Windows, the path of the process's run file. */
   readonly startedAt: string;
+  /** Consecutive arguments that no other process has. */
+  readonly uniqueArguments?: string;
 }
 
 export const isWindows = process.platform === 'win32';
@@ -36,7 +41,8 @@ export function stateOf(identity: ProcessIdentity | null): ProcessState {
   if (identity === null) return 'stopped';
   if (isWindows) return isRunning(identity.startedAt) ? 'running' : 'stopped';
   const observed = observe(identity.pid);
-  if (observed === undefined || observed.startedAt !== identity.startedAt || 'ZX'.includes(observed.letter)) return 'stopped';
+  if (observed === undefined || 'ZX'.includes(observed.letter)) return 'stopped';
+  if (observed.startedAt !== identity.startedAt && !hasUniqueArguments(identity)) return 'stopped';
   return observed.letter === 'T' || observed.letter === 't' ? 'paused' : 'running';
 }
 
@@ -60,8 +66,16 @@ export function signalProcess(identity: ProcessIdentity | null, signal: NodeJS.S
   }
 }
 
+function hasProc(): boolean {
+  return existsSync('/proc/self/stat');
+}
+
 function observe(pid: number): Observed | undefined {
-  return existsSync('/proc/self/stat') ? observeProc(pid) : observePs(pid);
+  return hasProc() ? observeProc(pid) : observePs(pid);
+}
+
+function hasUniqueArguments({ pid, uniqueArguments }: ProcessIdentity): boolean {
+  return uniqueArguments !== undefined && !hasProc() && ` ${ps(pid, 'args=')} `.includes(` ${uniqueArguments} `);
 }
 
 function observeProc(pid: number): Observed | undefined {
@@ -86,14 +100,35 @@ export function parseProcStat(stat: string): Observed | undefined {
 }
 
 function observePs(pid: number): Observed | undefined {
+  const text = ps(pid, 'stat=,lstart=');
+  const at = text.indexOf(' ');
+  return at < 0 ? undefined : { letter: text.slice(0, 1), startedAt: text.slice(at).trim() };
+}
+
+/** Ctrl-C also reaches a `ps` that happens to be running, so one failure means little. */
+const maxPsAttempts = 3;
+
+/** Returns the process's columns, or an empty string if it does not exist. A failure of `ps` must not pass for an exit. */
+function ps(pid: number, columns: string): string {
+  for (let attempt = 1; exists(pid); attempt++) {
+    const { status, stdout, stderr, error } = spawnSync('ps', ['-ww', '-o', columns, '-p', String(pid)], { encoding: 'utf8' });
+    if (status === 0) return stdout.trim();
+    // This is how `ps` reports that it lists no such process.
+    if (status === 1 && stderr === '') break;
+    if (attempt < maxPsAttempts) continue;
+    const reason = error?.message ?? stderr.trim();
+    throw new CommandError('PS_FAILED', `cannot check whether process ${pid} is running, because ps failed: ${reason}`, {
+      hint: 'check that ps is installed and on the PATH',
+    });
+  }
+  return '';
+}
+
+function exists(pid: number): boolean {
   try {
-    const text = execFileSync('ps', ['-o', 'stat=,lstart=', '-p', String(pid)], {
-      encoding: 'utf8',
-      stdio: ['ignore', 'pipe', 'ignore'],
-    }).trim();
-    const at = text.indexOf(' ');
-    return at < 0 ? undefined : { letter: text.slice(0, 1), startedAt: text.slice(at).trim() };
-  } catch {
-    return undefined;
+    return process.kill(pid, 0);
+  } catch (error) {
+    // EPERM means that the process belongs to another user.
+    return error instanceof Error && 'code' in error && error.code === 'EPERM';
   }
 }

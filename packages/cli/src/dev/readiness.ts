@@ -3,11 +3,11 @@
  * unfenced.
  */
 import { statSync } from 'node:fs';
-import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, describeCluster, KafkaError } from '@jackdaw/client';
 import { CommandError } from '../failure.ts';
 import { logTail } from './broker-process.ts';
+import { probePort } from './port-probe.ts';
 import { stateOf } from './process-identity.ts';
 import { clientSecurity } from './security.ts';
 import type { DevBroker, DevState } from './state-format.ts';
@@ -46,21 +46,10 @@ export async function waitUntilListening({ brokers, timeoutMs, signal }: Waiting
   const endMs = performance.now() + timeoutMs;
   while (!signal.aborted && performance.now() < endMs) {
     expectAlive(brokers);
-    const isUp = await Promise.all(brokers.map(({ grpcPort }) => isListening(grpcPort)));
-    if (!isUp.includes(false)) return;
+    const statuses = await Promise.all(brokers.map(({ grpcPort }) => probePort(grpcPort)));
+    if (statuses.every((status) => status === 'open')) return;
     await sleep(checkIntervalMs);
   }
-}
-
-function isListening(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ host: '127.0.0.1', port });
-    socket.once('connect', () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.once('error', () => resolve(false));
-  });
 }
 
 function expectAlive(brokers: readonly DevBroker[]): void {

@@ -8,7 +8,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { retryIfDenied, removeFile, removeTree } from '@jackdaw/log/system-files';
+import { retryIfDenied } from '@jackdaw/log/system-files';
 import { CommandError } from '../failure.ts';
 import { dropCopiedLocks, homeOf, isHome, thisHome } from './home.ts';
 import { isWindows } from './process-identity.ts';
@@ -17,8 +17,12 @@ import { withLock } from './state-lock.ts';
 
 /** Returns the absolute cluster directory: --data-dir, else JACKDAW_DEV_DIR, else the platform's per-user state directory. */
 export function devDirectory(given: string | undefined, env: Readonly<Record<string, string | undefined>>): string {
+  return resolve(given ?? env['JACKDAW_DEV_DIR'] ?? join(userStateDirectory(env), 'dev'));
+}
+
+export function userStateDirectory(env: Readonly<Record<string, string | undefined>>): string {
   const base = env['XDG_STATE_HOME'] ?? (isWindows ? env['LOCALAPPDATA'] : undefined) ?? join(homedir(), '.local', 'state');
-  return resolve(given ?? env['JACKDAW_DEV_DIR'] ?? join(base, 'jackdaw', 'dev'));
+  return join(base, 'jackdaw');
 }
 
 /**
@@ -33,9 +37,14 @@ export function readState(directory: string): DevState | undefined {
   const brokers = state.brokers.map((broker) => ({
     ...broker,
     ...brokerPaths(directory, broker.id),
-    process: isOurs ? broker.process : null,
+    process: isOurs && broker.process !== null ? { ...broker.process, uniqueArguments: uniqueArgumentsOf(state, broker) } : null,
   }));
   return { ...state, home, brokers };
+}
+
+/** Every release since 0.2.0 passes these settings first, and in this order (`brokerSettings`). */
+function uniqueArgumentsOf({ clusterId }: DevState, { id }: DevBroker): string {
+  return `--set node.id=${id} --set cluster.id=${clusterId}`;
 }
 
 /** Returns the directory that this one was copied from, if that still holds a cluster. */
@@ -109,18 +118,6 @@ export function updateBroker(directory: string, id: number, change: Partial<DevB
     ...state,
     brokers: state.brokers.map((broker) => (broker.id === id ? { ...broker, ...change } : broker)),
   }));
-}
-
-/** Removes a stopped broker from the state file and deletes its data and log. */
-export function forgetBroker(directory: string, id: number): void {
-  const { dataDir, logFile } = expectBroker(expectState(directory), id);
-  changeState(directory, (state) => ({
-    ...state,
-    hasChanged: true,
-    brokers: state.brokers.filter((broker) => broker.id !== id),
-  }));
-  retryIfDenied(() => removeTree(dataDir));
-  retryIfDenied(() => removeFile(logFile));
 }
 
 export function expectBroker(state: DevState, id: number): DevBroker {

@@ -20,8 +20,15 @@ export interface BootstrapSources {
 
 const defaultAddress: GivenAddress = { origin: 'the default', value: 'localhost:9092' };
 
+export interface BootstrapChoice {
+  readonly bootstrap: string;
+  /** True if the user gave no address. */
+  readonly isDefaultAddress: boolean;
+  readonly warnings: string[];
+}
+
 /** Throws UsageError if the address is ambiguous. */
-export function chooseBootstrap(sources: BootstrapSources): { readonly bootstrap: string; readonly warnings: string[] } {
+export function chooseBootstrap(sources: BootstrapSources): BootstrapChoice {
   const { option, env, commandLine, configFile, profile, property } = sources;
   const fromOption = option === undefined ? undefined : { origin: '-b', value: option };
   const [fromEnv] = ['JACKDAW_BOOTSTRAP_SERVER', 'JACKDAW_BOOTSTRAP_SERVERS']
@@ -47,7 +54,7 @@ export function chooseBootstrap(sources: BootstrapSources): { readonly bootstrap
   const isExpected = chosen === fromOption && source !== commandLine;
   const overruled = missed ?? (fromProperty !== undefined && !isExpected && differs(fromProperty) ? fromProperty : undefined);
   const warnings = overruled && [`using ${chosen.value} from ${chosen.origin}, not ${overruled.value} from ${overruled.origin}`];
-  return { bootstrap: withDefaultHost(chosen.value), warnings: warnings ?? [] };
+  return { bootstrap: withDefaultHost(chosen.value), isDefaultAddress: chosen === defaultAddress, warnings: warnings ?? [] };
 }
 
 /** Kafka's tools read an address without a host, such as `:9092`, as this machine. */

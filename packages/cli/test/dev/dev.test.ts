@@ -10,8 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '@jackdaw/harness';
+import { freePorts } from '@jackdaw/testing';
 import { brokerSettings, voterCount } from '../../src/dev/broker-process.ts';
-import { choosePorts } from '../../src/dev/ports.ts';
+import { choosePorts, expectPortsFree } from '../../src/dev/ports.ts';
 import { identityOf, parseProcStat, signalProcess, stateOf } from '../../src/dev/process-identity.ts';
 import type { DevState } from '../../src/dev/state-format.ts';
 import { expectBroker, readState, updateBroker, writeState } from '../../src/dev/state.ts';
@@ -77,6 +78,22 @@ test('a Kafka port in use is an error; a gRPC port in use is replaced unless it 
     new RegExp(`port ${taken} \\(gRPC\\) is already in use`),
   );
   await new Promise((resolve) => server.close(resolve));
+});
+
+test('a port on which another program listens on all interfaces is not considered free', async (context) => {
+  const [taken = 0, free = 0] = await freePorts(2);
+  const server = createServer((socket) => socket.destroy());
+  await once(server.listen(taken, '0.0.0.0'), 'listening');
+  context.after(() => server.close());
+  const plan = { count: 1, kafkaPort: taken, grpcPort: undefined, adminPort: undefined };
+  await assert.rejects(choosePorts(plan), /\(Kafka\) is already in use/);
+
+  // A broker that restarts has its ports already.
+  const broker = { id: 1, port: free, grpcPort: free, adminPort: free };
+  await assert.rejects(expectPortsFree({ ...broker, grpcPort: taken }, [], ''), /\(gRPC\) is already in use/);
+  await assert.rejects(expectPortsFree({ ...broker, adminPort: taken }, [], ''), /\(admin\) is already in use/);
+  await assert.rejects(expectPortsFree(broker, [`schema.registry.port=${taken}`], ''), /\(schema registry\) is already in use/);
+  await expectPortsFree({ ...broker, adminPort: taken }, ['admin.port=-1'], '');
 });
 
 test('a port in use only on ::1 is not considered free', async (context) => {

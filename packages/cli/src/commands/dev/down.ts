@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { retryIfDenied, removeFile, removeTree } from '@jackdaw/log/system-files';
 import { defineCommand, type Context } from '../../command.ts';
 import { stopBroker } from '../../dev/broker-process.ts';
+import { removeBrokerData } from '../../dev/data-removal.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';
 import { stateOf } from '../../dev/process-identity.ts';
 import { removeSecurity } from '../../dev/security.ts';
@@ -37,13 +38,11 @@ export const command = defineCommand({
       });
     });
     for (const broker of live) updateBroker(directory, broker.id, { process: null });
-    if (original === undefined) changeState(directory, (latest) => ({ ...latest, upPid: undefined }));
+    // In a copy, this write also drops the copied locks, which name the original's brokers.
+    if (original === undefined || args.clean) changeState(directory, (latest) => ({ ...latest, upPid: undefined }));
     if (args.clean) {
       // Delete only what `dev up` created, in case the directory contains other files.
-      for (const broker of state.brokers) {
-        retryIfDenied(() => removeTree(broker.dataDir));
-        retryIfDenied(() => removeFile(broker.logFile));
-      }
+      removeBrokerData(state.brokers);
       if (/^dev-[\w-]+$/.test(state.clusterId)) retryIfDenied(() => removeTree(join(directory, 'store', state.clusterId)));
       const left = removeSecurity(directory);
       if (left !== null) context.out.note(`kept unrelated files in ${left}`);

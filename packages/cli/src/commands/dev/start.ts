@@ -6,7 +6,7 @@ import { defineCommand, type Context } from '../../command.ts';
 import { spawnOptionsOf } from '../../dev/broker-environment.ts';
 import { spawnBroker } from '../../dev/broker-process.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';
-import { expectFree } from '../../dev/ports.ts';
+import { expectPortsFree } from '../../dev/ports.ts';
 import { stateOf } from '../../dev/process-identity.ts';
 import { waitUntilListening, waitUntilServing } from '../../dev/readiness.ts';
 import type { DevBroker, DevState } from '../../dev/state-format.ts';
@@ -29,7 +29,7 @@ export const command = defineCommand({
     const before = expectState(directory);
     const chosen = stoppedBrokers(before, args.id);
     await expectNoCopyRunning(directory, before);
-    for (const { port } of chosen) await expectFree(port, 'Kafka', 'stop the process that is using it');
+    for (const broker of chosen) await expectPortsFree(broker, before.sets, 'stop the process that is using it');
     const surroundings = await spawnOptionsOf(context);
     // Write the state once before starting any broker. In a copied directory, the first write deletes the copied lock files,
     // which must not happen after the brokers have created their own.

@@ -16,7 +16,7 @@ import { isLoginValid } from '../../dev/connection.ts';
 import { adminAddress, registryAddress } from '../../dev/console-address.ts';
 import { spawnOptionsOf } from '../../dev/broker-environment.ts';
 import { spawnBroker, stopBroker, type SpawnOptions } from '../../dev/broker-process.ts';
-import { choosePorts, expectFree, withRegistryPorts } from '../../dev/ports.ts';
+import { choosePorts, expectPortsFree, withRegistryPorts } from '../../dev/ports.ts';
 import { signalProcess, stateOf } from '../../dev/process-identity.ts';
 import { waitUntilServing } from '../../dev/readiness.ts';
 import { administrator, hasAuthorizer, prepareSecurity, securityFile } from '../../dev/security.ts';
@@ -74,6 +74,8 @@ export const command = defineCommand({
       registryPort: args['registry-port'],
       sets: args.set ?? [],
     });
+    for (const broker of prepared.brokers)
+      await expectPortsFree(broker, prepared.sets, 'stop the process that is using it, or choose other ports with --port');
     const state = secured(directory, args.tiered ? withTier(directory, prepared) : prepared, args.secure);
     const running = startAll(directory, state, await surroundings(context));
     const forceEnd = (): void => killAll(directory);
@@ -151,8 +153,6 @@ async function prepare(directory: string, params: ClusterParams): Promise<DevSta
   const samePorts = [params.kafkaPort, grpcPort, adminPort].every((port) => port === undefined);
   const sets = params.sets.length > 0 ? params.sets : existing.sets;
   if (samePorts) {
-    for (const broker of existing.brokers)
-      await expectFree(broker.port, 'Kafka', 'stop the process that is using it, or set --port');
     // The registry port may have been taken since the last run, and clusters from earlier releases have none.
     const taken = new Set(existing.brokers.flatMap(({ port, grpcPort, adminPort }) => [port, grpcPort, adminPort]));
     return { ...existing, sets, brokers: await withRegistryPorts(existing.brokers, { taken, explicit: registryPort }) };
