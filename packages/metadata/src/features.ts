@@ -37,6 +37,7 @@ export const kraftVersionFeature = 'kraft.version';
  * 4: everything that came after 0.4.0, such as a restored cluster's own folder in the object store.
  * 5: everything that came after 0.5.0, such as sidelined brokers.
  * 6: everything that came after 0.6.0, such as leadership handovers.
+ * 7: everything that came after 0.7.0, such as the offset from which a live reset has skipped.
  */
 export const jackdawLevels = {
   none: 0,
@@ -46,6 +47,7 @@ export const jackdawLevels = {
   since050: 4,
   since060: 5,
   since070: 6,
+  since080: 7,
 } as const;
 
 /** Features and levels that this build can run; a broker sends them when it registers. */
@@ -59,7 +61,7 @@ export const supportedFeatures: readonly BrokerFeature[] = [
   { name: streamsVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: 'eligible.leader.replicas.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: kraftVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
-  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since070 },
+  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since080 },
 ];
 
 /** A broker that has a store for tiered topics adds this to the features in its registration. It is never finalized. */
