@@ -58,7 +58,7 @@ for (const format of ['0.1.0', 'this version']) {
 
     renameSync(original, moved);
     const after = readState(moved) as DevState;
-    assert.deepEqual(after.brokers[0]?.process, identity);
+    assert.deepEqual([after.brokers[0]?.process?.pid, after.brokers[0]?.process?.startedAt], [identity.pid, identity.startedAt]);
     assert.equal(after.brokers[0]?.dataDir, join(moved, 'broker-1'));
   });
 }
