@@ -31,7 +31,7 @@ export const elsewhere: readonly Elsewhere[] = [
     words: 'scripts/release.sh --image',
   },
   {
-    command: /^bash test\/storage\/run\.sh \w+ node dist\/bench\/tier\.js/,
+    command: /^bash test\/storage\/run\.sh \w+ node dist\/bench\/standalone\/tier\.js/,
     step: 'bench: tiered storage, short',
     file: '.ci/steps.sh',
     words: 'node dist/bench/standalone/tier.js',

@@ -89,7 +89,8 @@ for (const { path, commands } of all) {
     context.after(() => reader.close());
     const needsCluster = !fromNothing.includes(path) && own.some(({ text }) => /^(jackdaw|curl) /.test(text));
     const isTiered = path === 'docs/operate/tiered-storage.md';
-    if (needsCluster) await reader.startCluster({ hasUsers: !withoutUsers.includes(path), isTiered });
+    const isAudited = path === 'docs/operate/audit.md';
+    if (needsCluster) await reader.startCluster({ hasUsers: !withoutUsers.includes(path), isTiered, isAudited });
     for (const command of own) {
       await reader.follow(command).catch((error: unknown) => {
         throw new Error(`${command.location}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });

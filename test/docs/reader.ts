@@ -8,6 +8,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSyn
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '@jackdaw/harness';
 import { endless } from './command-tables.ts';
 import { blocksOf, pages, root, type Command } from './manual.ts';
 import { Terminal, type Finished } from './terminal.ts';
@@ -19,6 +20,12 @@ import { Terminal, type Finished } from './terminal.ts';
 const ownNames: ReadonlySet<string> = new Set(['.git', 'data']);
 /** The Kafka, gRPC, admin and registry ports of three brokers, plus ports for brokers that the page starts itself. */
 const portCount = 18;
+
+interface ClusterNeeds {
+  readonly hasUsers: boolean;
+  readonly isTiered: boolean;
+  readonly isAudited: boolean;
+}
 
 export class Reader {
   readonly #terminal: Terminal;
@@ -41,10 +48,14 @@ export class Reader {
   }
 
   /** Starts the cluster and creates the topic that the page expects. */
-  async startCluster({ hasUsers, isTiered }: { readonly hasUsers: boolean; readonly isTiered: boolean }): Promise<void> {
-    await this.type((hasUsers ? 'jackdaw dev up --detach' : withoutUsers) + (isTiered ? ' --tiered' : ''));
+  async startCluster({ hasUsers, isTiered, isAudited }: ClusterNeeds): Promise<void> {
+    const options = (isTiered ? ' --tiered' : '') + (isAudited ? ' --set jackdaw.audit.topic.enable=true' : '');
+    await this.type((hasUsers ? 'jackdaw dev up --detach' : withoutUsers) + options);
     await this.type('jackdaw topic create orders --partitions 3 --replication-factor 3');
     await this.type('seq 20 | jackdaw produce orders');
+    // The brokers create the audit topic in the background.
+    if (isAudited)
+      await until('the audit topic', async () => (await this.#terminal.run('jackdaw audit')).code === 0, { timeoutMs: 60_000 });
   }
 
   /** Runs a command, and throws unless it succeeds and prints what the page shows. */
