@@ -1,6 +1,7 @@
 /** Tests the directory store in one process. directory-processes.slow.test.ts covers several. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { open, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -91,3 +92,41 @@ test('a hung file system occupies only two threads, and other calls time out', a
   await Promise.all(hung);
   assert.equal(await new DirectoryStore(newRoot(t)).head('a'), null);
 });
+
+/** Makes every fsync of a file or of a directory fail, until the returned function is called. */
+async function failSyncs(t: TestContext, kind: 'file' | 'directory'): Promise<() => void> {
+  const any = await open(import.meta.filename);
+  const prototype = Object.getPrototypeOf(any) as FileHandle;
+  await any.close();
+  const { mock } = t.mock.method(prototype, 'sync', async function (this: FileHandle) {
+    if ((await this.stat()).isDirectory() === (kind === 'directory')) throw Object.assign(new Error('EIO'), { code: 'EIO' });
+  });
+  return () => mock.restore();
+}
+
+test('an object whose content could not be synced is never stored', async (t) => {
+  const store = new DirectoryStore(newRoot(t));
+  await store.put('a/old', Buffer.from('old'));
+  const heal = await failSyncs(t, 'file');
+  for (const key of ['a/old', 'a/new']) await rejectsAs('unavailable', store.put(key, Buffer.from('new')));
+  heal();
+  assert.equal(await readText(store, 'a/old'), 'old');
+  assert.equal(await store.head('a/new'), null);
+});
+
+test(
+  'an object whose directory could not be synced is not reported as stored until a sync succeeds',
+  { skip: process.platform === 'win32' && 'Windows does not sync directories' },
+  async (t) => {
+    const store = new DirectoryStore(newRoot(t));
+    await store.put('a/other', Buffer.from('other'));
+    const heal = await failSyncs(t, 'directory');
+    await rejectsAs('unavailable', store.put('a/manifest', Buffer.from('new')));
+    await rejectsAs('unavailable', store.get('a/manifest'));
+    await rejectsAs('unavailable', store.head('a/manifest'));
+    await rejectsAs('unavailable', store.list('a/'));
+    assert.equal(await readText(store, 'a/other'), 'other');
+    heal();
+    assert.equal(await readText(store, 'a/manifest'), 'new');
+  },
+);

@@ -3,6 +3,9 @@
  *
  * A new object is written and synced in the hidden work directory, and then renamed into place under the key's lock
  * (staged-change.ts). Readers take no lock: an open file keeps its content even if the object is replaced.
+ *
+ * A caller whose write has failed may read the object back, and conclude that it is stored. So if this process has renamed an
+ * object into place without syncing its directories, a read succeeds only once they have been synced.
  */
 import { mkdir, open, rename, stat, utimes, type FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -39,6 +42,8 @@ export class DirectoryStore implements ObjectStore {
   readonly #calls: StoreCalls;
   /** True once the work directory is known to have existed. It is never created a second time. */
   #isPrepared = false;
+  /** The objects that are in place, but whose directories have not been synced since. The value identifies the write. */
+  readonly #unsynced = new Map<string, ObjectInfo>();
 
   /**
    * The constructor does not create the store's directory; the first write does. A store that is only read therefore needs no
@@ -68,6 +73,7 @@ export class DirectoryStore implements ObjectStore {
         const { start, length } = selectRange(`${this.url}/${key}`, sizeBytes, options);
         const { into } = options;
         const target = into !== undefined && length <= into.length ? into.subarray(0, length) : Buffer.allocUnsafeSlow(length);
+        await this.#syncName(key, call);
         return { body: await readFully(file, target, start, call), etag };
       }),
     );
@@ -78,6 +84,7 @@ export class DirectoryStore implements ObjectStore {
     return await this.#calls.run(`HEAD ${this.url}/${key}`, options, async (call) => {
       const info = await statObject(this.#root, key, call);
       if (info === null) await this.#checkStillMounted(call);
+      else await this.#syncName(key, call);
       return info;
     });
   }
@@ -101,7 +108,9 @@ export class DirectoryStore implements ObjectStore {
           continue;
         }
         const info = await statObject(this.#root, name, call);
-        if (info !== null) objects.push(info);
+        if (info === null) continue;
+        await this.#syncName(name, call);
+        objects.push(info);
       }
       await this.#checkStillMounted(call);
       return { objects, prefixes, isTruncated: false };
@@ -116,6 +125,7 @@ export class DirectoryStore implements ObjectStore {
         await change.lock(key);
         if ((await statObject(this.#root, key, call)) === null) return;
         if ((await tryFileCall(call, missing, () => rename(path, change.file))) === null) throw lostLock(call);
+        this.#unsynced.delete(key);
       });
       let folder = dirname(path);
       while (folder !== this.#root && (await removeIfEmpty(folder, call))) folder = dirname(folder);
@@ -137,14 +147,25 @@ export class DirectoryStore implements ObjectStore {
       const info = await stampAfter(previous, { key, file: change.file }, call);
       for (let attempt = 0; attempt < maxRenameAttempts && (await change.isIntact()); attempt++) {
         await tryFileCall(call, ['ENOENT'], () => mkdir(dirname(path), { recursive: true }));
-        if ((await tryFileCall(call, ['ENOENT'], () => rename(change.file, path))) !== null) return info;
+        if ((await tryFileCall(call, ['ENOENT'], () => rename(change.file, path))) === null) continue;
+        this.#unsynced.set(key, info);
+        return info;
       }
       throw lostLock(call);
     });
+    await this.#syncName(key, call);
+    return { etag };
+  }
+
+  /** Makes the last write of this object durable, unless it already is. */
+  async #syncName(key: string, call: StoreCall): Promise<void> {
+    const write = this.#unsynced.get(key);
+    if (write === undefined) return;
     // Sync every directory from the object up to the store's root. Any of them may have just been created, possibly by another
     // process.
-    for (let entry = path; entry !== this.#root; entry = dirname(entry)) await syncDirectory(dirname(entry), call);
-    return { etag };
+    for (let entry = pathOf(this.#root, key); entry !== this.#root; entry = dirname(entry))
+      await syncDirectory(dirname(entry), call);
+    if (this.#unsynced.get(key) === write) this.#unsynced.delete(key);
   }
 
   async #withChange<Result>(call: StoreCall, work: (change: StagedChange) => Promise<Result>): Promise<Result> {
