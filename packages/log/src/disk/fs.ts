@@ -22,7 +22,7 @@ export interface FileStat {
 
 /** The capacity and free space of a file system. */
 export interface DiskSpace {
-  /** The space available to an unprivileged process. */
+  /** The space available to an unprivileged process, including what is only preallocated for this process's files. */
   freeBytes: number;
   totalBytes: number;
 }

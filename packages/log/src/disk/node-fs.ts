@@ -10,7 +10,6 @@
 import * as nodeFs from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessageOf } from '@jackdaw/base';
-import { diskSpaceOf } from './disk-space.ts';
 import {
   StorageError,
   type DiskSpace,
@@ -20,6 +19,8 @@ import {
   type OpenMode,
   type StorageErrorKind,
 } from './fs.ts';
+import { Preallocation } from './preallocation.ts';
+import { relinkDirectory } from './relink-directory.ts';
 import { retryIfDenied, retryUntilAllowed, isAccessDenied, removeFile } from '../system-files.ts';
 
 const isWindows = process.platform === 'win32';
@@ -34,11 +35,16 @@ const openFlags: Record<OpenMode, number> = {
 };
 
 export class NodeFs implements Fs {
+  readonly #preallocation = new Preallocation();
+
   open(path: string, mode: OpenMode): FileHandle {
-    return attemptOnName(path, () => nodeFs.openSync(path, openFlags[mode], 0o644));
+    const file = attemptOnName(path, () => nodeFs.openSync(path, openFlags[mode], 0o644));
+    if (mode !== 'read') this.#preallocation.onOpen(file, path);
+    return file;
   }
 
   close(file: FileHandle): void {
+    this.#preallocation.onClose(file);
     attempt('', () => nodeFs.closeSync(file));
   }
 
@@ -50,8 +56,12 @@ export class NodeFs implements Fs {
   write(file: FileHandle, buffers: readonly Uint8Array[], position: number): number {
     try {
       const first = buffers[0];
-      if (buffers.length === 1 && first !== undefined) return nodeFs.writeSync(file, first, 0, first.length, position);
-      return nodeFs.writevSync(file, buffers.slice(0, maxBuffersPerWrite), position);
+      const writtenBytes =
+        buffers.length === 1 && first !== undefined
+          ? nodeFs.writeSync(file, first, 0, first.length, position)
+          : nodeFs.writevSync(file, buffers.slice(0, maxBuffersPerWrite), position);
+      this.#preallocation.onWrite(file, position, writtenBytes);
+      return writtenBytes;
     } catch (error) {
       throw toStorageError('', error);
     }
@@ -118,7 +128,7 @@ export class NodeFs implements Fs {
   }
 
   space(path: string): DiskSpace {
-    return diskSpaceOf(attempt(path, () => nodeFs.statfsSync(path)));
+    return attempt(path, () => this.#preallocation.space(path));
   }
 
   list(path: string): string[] {
@@ -130,7 +140,14 @@ export class NodeFs implements Fs {
   }
 
   rename(from: string, to: string): void {
-    attemptOnName(from, () => nodeFs.renameSync(from, to));
+    try {
+      attemptOnName(from, () => nodeFs.renameSync(from, to));
+    } catch (error) {
+      // Within one parent directory, EXDEV cannot mean that the target is on another disk.
+      const isInLowerLayer = error instanceof StorageError && codeOf(error.cause) === 'EXDEV' && dirname(from) === dirname(to);
+      if (!isInLowerLayer || this.stat(from)?.isDirectory !== true) throw error;
+      attempt(from, () => relinkDirectory(from, to, (path) => this.syncDirectoryNow(path)));
+    }
   }
 
   async moveDirectory(from: string, to: string, onHeld?: () => void): Promise<void> {
@@ -223,6 +240,7 @@ const kindOfCode = new Map<string, StorageErrorKind>([
 ]);
 
 function toStorageError(path: string, cause: unknown): StorageError {
+  if (cause instanceof StorageError) return cause;
   return new StorageError(kindOfCode.get(codeOf(cause)) ?? 'io', path, errorMessageOf(cause), cause);
 }
 
