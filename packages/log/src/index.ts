@@ -8,9 +8,10 @@ export { bytesPerKey } from './compaction/offset-map.ts';
 export { readOffsetCheckpoint, type OffsetCheckpoint } from './files/checkpoint-file.ts';
 export { replaceFile } from './files/checkpoint-file.ts';
 export type { DamagedFile, DamageOutcome } from './files/damaged-file.ts';
-export { findFlippedBit, flipBit, hasUnwrittenSector, singleBitVariants } from './disk/bit-errors.ts';
+export { findFlippedBit, flipBit, hasUnwrittenSector, sectorBytes, singleBitVariants } from './disk/bit-errors.ts';
 export type { RepairResult } from './partition/segment-repair.ts';
 export {
+  isLockedByRunningProcess,
   lockDirectory,
   systemProcesses,
   type DirectoryLock,

@@ -1,7 +1,7 @@
 /**
  * Opens a node's persistent state: the partition logs, the quorum's database and its last registration, in that order.
  */
-import type { LogDirectory, LogManager } from '@jackdaw/log';
+import { isLockedByRunningProcess, StorageError, type LogDirectory, type LogManager } from '@jackdaw/log';
 import { markSuperseded, SupersededError } from '../core/quorum/generation.ts';
 import { forgetLastRegistration } from '../core/quorum/last-registration.ts';
 import {
@@ -15,6 +15,7 @@ import { expectNoUnfinishedRestore } from '../features/backup/restore/restore-ma
 import { isIndispensable } from '../core/storage/directory-failures.ts';
 import { removeImpossibleEpochs } from '../core/storage/impossible-epochs.ts';
 import { openLogs } from '../core/storage/open-logs.ts';
+import { releaseReserveForStartup } from '../runtime/database/disk-reserve.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { NodeCore } from './node-core.ts';
 import { LocalRegistration } from './local-registration.ts';
@@ -35,6 +36,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
   checkQuorumDirectory(platform.fs, config);
   expectNoMissedRestore(platform.fs, config);
   expectNotSuperseded(platform.fs, config);
+  makeRoomToStart(environment);
   const logManager = await openLogs(config, {
     platform,
     log,
@@ -71,6 +73,22 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
     throw error;
   } finally {
     events.removeAllListeners('directoryFailed');
+  }
+}
+
+/** Gives up the quorum's reserve if the disk has no room even for the lock file (B10). */
+function makeRoomToStart({ config, platform: { fs, processes }, log }: NodeEnvironment): void {
+  try {
+    // The reserve of a running node is not this process's to use.
+    if (isLockedByRunningProcess(fs, config.metadataLogDir, processes)) return;
+    if (!releaseReserveForStartup(fs, quorumDirectory(config))) return;
+    log.warn(
+      { directory: config.metadataLogDir },
+      'the disk is full: using the space reserved for metadata to start. Free some space',
+    );
+  } catch (error) {
+    // A failed disk is reported when it is opened.
+    if (!(error instanceof StorageError)) throw error;
   }
 }
 

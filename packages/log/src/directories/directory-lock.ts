@@ -62,6 +62,12 @@ export function lockDirectory(fs: Fs, directory: string, options: { processes: P
   }
 }
 
+/** Whether the directory's lock file names a process that is still running. Throws StorageError. */
+export function isLockedByRunningProcess(fs: Fs, directory: string, processes: Processes): boolean {
+  const holder = parseHolder(readText(fs, join(directory, lockFile)) ?? '');
+  return holder !== null && processes.isAlive(holder);
+}
+
 function takeLockFile(
   fs: Fs,
   directory: string,

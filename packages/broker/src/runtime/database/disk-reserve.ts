@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { open, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { diskSpaceOf, removeFile } from '@jackdaw/log';
+import { diskSpaceOf, removeFile, type Fs } from '@jackdaw/log';
 
 const reserveFile = 'reserved-space';
 const maxReserveBytes = 8 << 20;
@@ -15,6 +15,21 @@ const maxShareOfDisk = 0.02;
 const chunkBytes = 1 << 20;
 /** How often to retry reserving the space. It is short because a disk that was freed up may soon be full again. */
 const retryMs = 250;
+/** A node needs about this much for the small files that it writes while it starts. */
+const startupBytes = 1 << 20;
+
+/**
+ * Deletes the reserve in a database's directory if the disk is too full for the node to start, and returns whether it did. Call
+ * it only if no process uses the database. Throws StorageError.
+ */
+export function releaseReserveForStartup(fs: Fs, directory: string): boolean {
+  const path = join(directory, reserveFile);
+  if ((fs.stat(path)?.sizeBytes ?? 0) === 0 || fs.space(directory).freeBytes >= startupBytes) return false;
+  fs.unlink(path);
+  // A journaling file system reuses the blocks only once the deletion is durable.
+  fs.syncDirectoryNow(directory);
+  return true;
+}
 
 export class DiskReserve {
   readonly #path: string;

@@ -34,8 +34,8 @@ export async function openLevelDatabase(
   const mayHaveLostWrites = manifest !== null && readSyncMark(directory) === null;
   // Metadata is small, and uncompressed tables can be verified without a decompressor.
   const db = new Level<string, Buffer>(directory, { valueEncoding: 'buffer', compression: false });
-  await openUnlocked(db, directory);
   const reserve = new DiskReserve(directory);
+  await openWithSpace(db, directory, reserve);
   await reserve.start();
   const write = async (operations: readonly DatabaseOperation[], isSynced: boolean): Promise<void> => {
     try {
@@ -69,6 +69,22 @@ export async function openLevelDatabase(
       await db.close();
     },
   };
+}
+
+/**
+ * Opens the database, with the reserve's space if it needs that. LevelDB copies its write-ahead log into a new table, and writes
+ * a new manifest. It thus never relies on an old log's pages, which a failed sync may have left only in the page cache (B9).
+ */
+async function openWithSpace(db: Level<string, Buffer>, directory: string, reserve: DiskReserve): Promise<void> {
+  try {
+    await openUnlocked(db, directory);
+  } catch (error) {
+    if (!(error instanceof StorageError) || error.kind !== 'noSpace') throw error;
+    await reserve.release();
+    // Do not take the space back before LevelDB has used it.
+    await reserve.stop();
+    await openUnlocked(db, directory);
+  }
 }
 
 /**

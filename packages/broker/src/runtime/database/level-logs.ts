@@ -11,7 +11,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasUnwrittenSector, singleBitVariants, StorageError, type DamagedFile } from '@jackdaw/log';
+import { hasUnwrittenSector, sectorBytes, singleBitVariants, StorageError, type DamagedFile } from '@jackdaw/log';
 import { crc32c } from '@jackdaw/protocol';
 import { correctBit, findBitForMaskedCrc, unmaskCrc } from './level-checksums.ts';
 import { parseManifest, type Manifest } from './level-manifest.ts';
@@ -36,7 +36,7 @@ export function checkLevelLogs(directory: string, onDamagedFile?: (damage: Damag
     for (const name of names) {
       if (!/^(\d+\.log|MANIFEST-\d+)$/.test(name)) continue;
       const path = join(directory, name);
-      const intact = checkLog(directory, path, onDamagedFile);
+      const intact = checkLog(directory, path, unsyncedFrom(name, mark), onDamagedFile);
       const intactBytes = intact.length;
       if (name === current) manifest = parseManifest(recordsOf(intact));
       if (mark !== null && name === logFileName(mark.logNumber) && intactBytes < mark.syncedBytes)
@@ -78,7 +78,7 @@ function checkCurrent(directory: string, names: readonly string[], current: stri
 function newestCompleteManifest(directory: string, names: readonly string[]): string | undefined {
   const manifests = names.filter((name) => /^MANIFEST-\d+$/.test(name)).sort();
   return manifests.findLast((name) => {
-    const manifest = parseManifest(recordsOf(checkLog(directory, join(directory, name))));
+    const manifest = parseManifest(recordsOf(checkLog(directory, join(directory, name), Infinity)));
     return manifest !== null && manifest.logNumber > 0;
   });
 }
@@ -106,14 +106,22 @@ function lostSyncedData(directory: string, problem: string): StorageError {
   return new StorageError('corrupt', directory, `the quorum's database is corrupt: ${problem}. ${lastResort}`);
 }
 
+/** Returns the position from which a write-ahead log is not known to have been synced. Returns Infinity for a manifest. */
+function unsyncedFrom(name: string, mark: SyncMark | null): number {
+  if (!name.endsWith('.log')) return Infinity;
+  const logNumber = Number.parseInt(name, 10);
+  if (mark === null || logNumber > mark.logNumber) return 0;
+  return logNumber === mark.logNumber ? mark.syncedBytes : Infinity;
+}
+
 /** Returns the log up to its first torn record. */
-function checkLog(directory: string, path: string, onDamagedFile?: (damage: DamagedFile) => void): Buffer {
+function checkLog(directory: string, path: string, unsyncedStart: number, onDamagedFile?: (damage: DamagedFile) => void): Buffer {
   const log = readFileSync(path);
   let start = 0;
   for (; start + headerBytes <= log.length; start = nextRecord(log, start)) {
     if (isValid(log, start)) continue;
     const bit = flippedBit(log, start);
-    if (bit === null && isTornWrite(log, start)) break;
+    if (bit === null && (isTornWrite(log, start) || (start >= unsyncedStart && hasPartlyWrittenSector(log, start)))) break;
     if (bit === null) {
       const message = `the quorum's database is corrupt: ${path}: the record at byte ${start} fails its checksum`;
       throw new StorageError('corrupt', directory, message);
@@ -176,4 +184,18 @@ function isTornWrite(log: Buffer, start: number): boolean {
     if (type >= 1 && type <= 4 && isValid(log, at)) return hasUnwrittenSector(log.subarray(start, at), start);
   }
   return true;
+}
+
+/**
+ * Whether a sector that holds part of the record at `start` turns to zeros within that record. LevelDB writes a large record in
+ * several pieces, and the disk may have stored a sector between two of them. Other damage can look the same, so this counts only
+ * beyond the sync mark. The mark may lag, which is why damage without this pattern is refused even there.
+ */
+function hasPartlyWrittenSector(log: Buffer, start: number): boolean {
+  const end = Math.min(endOfRecord(log, start), log.length);
+  for (let sector = start - (start % sectorBytes); sector < end; sector += sectorBytes) {
+    const lastOfRecord = Math.min(end, sector + sectorBytes) - 1;
+    if (log.subarray(lastOfRecord, sector + sectorBytes).every((byte) => byte === 0)) return true;
+  }
+  return false;
 }

@@ -165,6 +165,33 @@ test('a crash may tear the writes after the last sync, and the sync mark itself'
     assert.deepEqual(await openWith(directory, changed(files, markFile, tear)), { found: keys, reports: 0 });
 });
 
+test('a sector that ends in zeros is a torn write beyond the sync mark, and damage below it', async (context) => {
+  for (const isSynced of [false, true]) {
+    const directory = temporaryDirectory(context);
+    const db = sealedDatabase(await openLevelDatabase(directory));
+    await db.write([{ type: 'put', key: 'old', value: Buffer.from('old') }], true);
+    const [, { length: start }] = logIn(filesIn(directory));
+    await db.write([{ type: 'put', key: 'large', value: Buffer.alloc(9_000, 7) }], isSynced);
+    await db.close();
+    const files = filesIn(directory);
+    const [name, { length }] = logIn(files);
+    // The record's header, the end of LevelDB's first piece, and the record's last sector.
+    for (const from of [start + 5, start + 4_096, length - 3]) {
+      const torn = changed(files, name, (bytes) => bytes.fill(0, from, Math.min(length, from + 512 - (from % 512))));
+      assert.deepEqual(await openWith(directory, torn), isSynced ? 'refused' : { found: ['old'], reports: 0 }, `from ${from}`);
+    }
+  }
+});
+
+test('B9: opening the database replaces its write-ahead log and manifest, whose last sync may have failed', async (context) => {
+  const directory = temporaryDirectory(context);
+  const files = await writtenFiles(directory, 15);
+  assert.deepEqual(await openWith(directory, files), { found: keys, reports: 0 });
+  const appendedFiles = [...files.keys()].filter((name) => /\.log$|^MANIFEST/.test(name));
+  assert.equal(appendedFiles.length, 2);
+  for (const name of appendedFiles) assert.ok(!filesIn(directory).has(name), `${name} is still in use`);
+});
+
 test('the sync mark follows LevelDB to a new log, and a mark for a deleted log is harmless', async (context) => {
   const directory = temporaryDirectory(context);
   const db = sealedDatabase(await openLevelDatabase(directory));

@@ -77,6 +77,21 @@ test('B10: the quorum keeps writing on a completely full disk and loses nothing'
   await again.close();
 });
 
+test('B10: the database uses its reserve to open on a completely full disk', async (context) => {
+  const disk = smallDisk(context);
+  if (disk === undefined) return;
+  const directory = join(disk, 'raft');
+  mkdirSync(directory);
+  const db = await openLevelDatabase(directory);
+  await db.write([{ type: 'put', key: 'a', value }], true);
+  await db.close();
+  fill(disk);
+  const again = await openLevelDatabase(directory);
+  assert.deepEqual(await again.get('a'), value);
+  await again.write([{ type: 'put', key: 'b', value }], true);
+  await again.close();
+});
+
 test('B10: the reserved space is reclaimed once the disk has room, even without a write', async (context) => {
   const disk = smallDisk(context);
   if (disk === undefined) return;
