@@ -40,6 +40,8 @@ export const firstSegmentPrefix = '.jackdaw-first-segment.';
 export const recreatedFile = '.jackdaw-recreated';
 export const journalSalvageFile = `journal${salvageSuffix}`;
 export const salvageLossesFile = `lost${salvageSuffix}`;
+/** Jackdaw-specific: holds intact batches that a repair could not put into the log. Only an operator removes it. */
+export const discardedBatchesFile = 'discarded-batches';
 export const leaderEpochFile = 'leader-epoch-checkpoint';
 export const recoveryPointFile = 'recovery-point-offset-checkpoint';
 export const logStartOffsetFile = 'log-start-offset-checkpoint';

@@ -4,7 +4,8 @@
  *
  * Every record keeps its offset, and an empty batch covers the lost offsets, as after compaction. Batches after a torn write
  * are not restored: they were never acknowledged, and an idempotent producer would take their presence as proof that the torn
- * batch was written (B2).
+ * batch was written (B2). Such batches, and any whose offsets the log has given to other records, are copied to a file for the
+ * operator.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import {
@@ -18,20 +19,21 @@ import {
 } from '@jackdaw/protocol';
 import { join } from 'node:path';
 import { readSmallFile, type Fs } from '../disk/fs.ts';
-import { journalSalvageFile } from '../files/file-names.ts';
+import { discardedBatchesFile, journalSalvageFile } from '../files/file-names.ts';
 import { markGap } from '../files/gap-markers.ts';
+import { BatchKeeper } from '../files/kept-batches.ts';
 import { listSalvagedSegments, readSyncedOffset, salvagePath } from '../files/salvage-files.ts';
 import { readLosses, saveLoss } from '../files/salvage-losses.ts';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { offsetCountOf } from '../segment/damage-search.ts';
-import { readIntactBatches, withNext, type FilePart } from '../segment/intact-batches.ts';
+import { isWholeBatch, readIntactBatches, withNext, type FilePart } from '../segment/intact-batches.ts';
 import { maxRelativeOffset } from '../segment/offset-index.ts';
 import { readSavedOffsetIndex } from '../segment/saved-offset-indexes.ts';
 import { readSavedTransactions } from '../segment/saved-transactions.ts';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 import { abortedWithin, encodeLostMarker, openTransactions, reportUnknownOutcomes, type OffsetRange } from './lost-markers.ts';
 import type { MaintainedLog } from './maintained-log.ts';
-import { withoutMisplacedBatches } from './misplaced-batches.ts';
+import { hasCopyInLog, withoutMisplacedBatches } from './misplaced-batches.ts';
 import { appendReplicated } from './replicated-append.ts';
 import { keepDamagedBytes, type RepairResult } from './segment-repair.ts';
 
@@ -47,10 +49,14 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
   const lost = resumeLosses(log);
   const unusable: FilePart[] = [];
   const aborted = readSavedTransactions(fs, directory.path);
-  for await (const [{ bytes: batch }, next] of withNext(recoverableBatches(log, unusable))) {
+  const keeper = new BatchKeeper(fs, join(directory.path, discardedBatchesFile));
+  for await (const [{ bytes: batch }, next] of withNext(recoverableBatches(log, unusable, keeper))) {
     if (log.current.status.isClosed) throw log.current.status.offlineError();
-    if (batchLastOffset(batch, 0) < log.logEndOffset) continue;
-    if (batchBaseOffset(batch, 0) < log.logEndOffset && log.logEndOffset > log.logStartOffset) continue;
+    if (batchLastOffset(batch, 0) < log.logStartOffset) continue;
+    if (batchBaseOffset(batch, 0) < log.logEndOffset && log.logEndOffset > log.logStartOffset) {
+      if ((await hasCopyInLog(batchBaseOffset(batch, 0), batch, log.current)) !== true) keeper.add(batch);
+      continue;
+    }
     await skipTo(log, batchBaseOffset(batch, 0), { lost, aborted, isReplicated });
     // The CRC does not cover the leader epoch, so it may be corrupt. If it does not lie between the epochs of the neighboring
     // batches, replace it with the previous batch's epoch.
@@ -69,7 +75,9 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
   const unusableBytes = unusable.map(({ bytes }) => bytes);
   if (lost.length > 0 || unusable.some(({ kind }) => kind === 'damaged'))
     keepDamagedBytes(log.current.segments.active, unusableBytes);
-  return { lost };
+  for (const bytes of unusableBytes) if (isWholeBatch(bytes)) keeper.add(bytes);
+  const discarded = await keeper.finish();
+  return discarded === null ? { lost } : { lost, discarded };
 }
 
 /**
@@ -79,7 +87,7 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
  */
 export async function salvageableEndOffset(log: MaintainedLog): Promise<Offset> {
   let endOffset = log.logEndOffset;
-  for await (const { bytes, isUnconfirmed } of recoverableBatches(log, [])) {
+  for await (const { bytes, isUnconfirmed } of recoverableBatches(log, [], null)) {
     const limit = isUnconfirmed === true ? syncedOffsetOf(log) : Infinity;
     endOffset = Math.max(endOffset, Math.min(batchLastOffset(bytes, 0) + 1, limit));
   }
@@ -105,8 +113,15 @@ function endOfDamagedTail(logEndOffset: Offset, unusable: readonly FilePart[]): 
   return endOffset;
 }
 
-/** Merges the batches of the salvaged segments with the journal's, in offset order. Duplicates are possible. */
-async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): AsyncGenerator<FilePart, void> {
+/**
+ * Merges the batches of the salvaged segments with the journal's, in offset order. Duplicates are possible. The batches after a
+ * torn write go to `keeper` instead.
+ */
+async function* recoverableBatches(
+  log: MaintainedLog,
+  unusable: FilePart[],
+  keeper: BatchKeeper | null,
+): AsyncGenerator<FilePart, void> {
   const { fs, directory } = log.current.segments.context;
   const journaled = readJournalBatches(fs, directory.path);
   const lastJournaled = journaled.at(-1);
@@ -115,9 +130,15 @@ async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): As
   let nextOffset = log.logEndOffset;
   let nextJournaled = 0;
   let followsDamage = false;
+  let followsTornWrite = false;
   const read = (): AsyncIterable<FilePart> => salvagedParts(fs, directory.path, syncedOffset);
   for await (const part of withoutMisplacedBatches(log.current, log.current.producers.activeProducers(), read)) {
     const { kind, bytes } = part;
+    if (followsTornWrite) {
+      if (keeper === null) break;
+      if (isWholeBatch(bytes)) keeper.add(bytes);
+      continue;
+    }
     if (kind !== 'batch') {
       unusable.push(part);
       followsDamage = kind === 'damaged';
@@ -129,7 +150,11 @@ async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): As
       nextOffset = Math.max(nextOffset, batchLastOffset(batch, 0) + 1);
       yield { kind: 'batch', bytes: batch };
     }
-    if (baseOffset > Math.max(nextOffset, syncedOffset) && !followsDamage) break;
+    followsTornWrite = baseOffset > Math.max(nextOffset, syncedOffset) && !followsDamage;
+    if (followsTornWrite) {
+      keeper?.add(bytes);
+      continue;
+    }
     nextOffset = Math.max(nextOffset, batchLastOffset(bytes, 0) + 1);
     followsDamage = false;
     yield part;

@@ -84,16 +84,23 @@ function isLikelyInPlace(batch: Uint8Array, stored: bigint, last: LastBatch | un
   return differsInOneBit(stored, batchBaseOffset(batch, 0));
 }
 
+/** Whether the log has a batch with the same CRC at `offset`. Returns null if it has no readable batch there. */
+export async function hasCopyInLog(offset: Offset, batch: Uint8Array, log: ReadableLog): Promise<boolean | null> {
+  if (offset < log.segments.first.baseOffset || offset >= log.segments.endOffset) return null;
+  const result = await readSegments(log, { fetchOffset: offset, maxOffset: Infinity, maxBytes: 0, minOneBatch: true });
+  return result.kind === 'data' ? result.chunks.some((other) => isCopyAt(offset, batch, other)) : null;
+}
+
+function isCopyAt(offset: Offset, batch: Uint8Array, other: Uint8Array): boolean {
+  return batchBaseOffset(other, 0) === offset && batchCrc(other, 0) === batchCrc(batch, 0);
+}
+
 /** Whether the log or the damaged files have a batch with the same CRC at `offset`. */
 async function hasCopyAt(offset: Offset, batch: Uint8Array, log: ReadableLog, read: PartReader): Promise<boolean> {
-  const isCopy = (other: Uint8Array): boolean =>
-    batchBaseOffset(other, 0) === offset && batchCrc(other, 0) === batchCrc(batch, 0);
-  if (offset >= log.segments.first.baseOffset && offset < log.segments.endOffset) {
-    const result = await readSegments(log, { fetchOffset: offset, maxOffset: Infinity, maxBytes: 0, minOneBatch: true });
-    if (result.kind === 'data') return result.chunks.some(isCopy);
-  }
+  const isInLog = await hasCopyInLog(offset, batch, log);
+  if (isInLog !== null) return isInLog;
   for await (const { kind, bytes } of read()) {
-    if (kind === 'batch' && batchBaseOffset(bytes, 0) >= offset) return isCopy(bytes);
+    if (kind === 'batch' && batchBaseOffset(bytes, 0) >= offset) return isCopyAt(offset, batch, bytes);
   }
   return false;
 }

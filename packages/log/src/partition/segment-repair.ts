@@ -7,12 +7,14 @@
  */
 import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, leaderEpochPosition, noLeaderEpoch } from '@jackdaw/protocol';
+import { join } from 'node:path';
 import { CompactedFile } from '../compaction/compacted-file.ts';
 import { SegmentSwap } from '../compaction/segment-swap.ts';
 import { isTransientError, readSmallFile, StorageError, writeFully } from '../disk/fs.ts';
-import { damagedSuffix, offsetIndexSuffix } from '../files/file-names.ts';
+import { damagedSuffix, discardedBatchesFile, offsetIndexSuffix } from '../files/file-names.ts';
+import { BatchKeeper, type KeptBatches } from '../files/kept-batches.ts';
 import type { ActiveProducer } from '../producers/producer-state.ts';
-import { readIntactBatches } from '../segment/intact-batches.ts';
+import { isWholeBatch, readIntactBatches } from '../segment/intact-batches.ts';
 import { OffsetIndex } from '../segment/offset-index.ts';
 import type { Segment } from '../segment/segment.ts';
 import {
@@ -29,6 +31,8 @@ import type { OpenLog } from './open-log.ts';
 export interface RepairResult {
   /** The offsets whose records could not be recovered. */
   readonly lost: readonly OffsetRange[];
+  /** The intact batches for which the log has no place. Absent if there are none. */
+  readonly discarded?: KeptBatches;
 }
 
 /**
@@ -50,12 +54,16 @@ export async function repairSegment(
   try {
     const { lost, unusable, undecided } = await copyIntactBatches(log, segment, file, next.baseOffset);
     await file.finish(next.baseOffset);
+    const keeper = new BatchKeeper(segments.context.fs, join(segments.context.directory.path, discardedBatchesFile));
+    for (const bytes of unusable) if (!isInterrupted() && isWholeBatch(bytes)) keeper.add(bytes);
+    const discarded = await keeper.finish();
+    const result = discarded === null ? { lost } : { lost, discarded };
     if (isInterrupted()) return null;
     const keptBefore = readSmallFile(segment.context.fs, segment.path(damagedSuffix));
     for (const aborted of segment.aborted.entries()) file.aborted.append(aborted);
     // Report the lost offsets before replacing the segment. The new file shows no trace of the loss, and the broker may crash
     // right after the replacement.
-    announce?.({ lost });
+    announce?.(result);
     for (const { range, open } of undecided) reportUnknownOutcomes(segments.context, open, range);
     new SegmentSwap(log, [segment], file).finishNow();
     keepDamagedBytes(segment, keptBefore === null ? unusable : [keptBefore, ...unusable]);
@@ -64,7 +72,7 @@ export async function repairSegment(
     // replay can improve it.
     log.producers.isIncomplete &&= segments.all.some(({ damagedFrom }) => damagedFrom !== null);
     await segments.context.fs.syncDirectory(segments.context.directory.path);
-    return { lost };
+    return result;
   } catch (error) {
     // Retention may have deleted the segment during the read.
     if (error instanceof StorageError && error.kind === 'notFound' && isInterrupted()) return null;
@@ -74,7 +82,7 @@ export async function repairSegment(
   }
 }
 
-interface CopyResult extends RepairResult {
+interface CopyResult extends Pick<RepairResult, 'lost'> {
   readonly unusable: Uint8Array[];
   /** For each range of lost offsets, the transactions that were open there and whose markers may have been lost with it. */
   readonly undecided: { readonly range: OffsetRange; readonly open: readonly ActiveProducer[] }[];

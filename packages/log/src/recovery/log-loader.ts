@@ -13,7 +13,7 @@
  * an earlier segment, the scan starts at that segment instead.
  */
 
-import { sometimes } from '@jackdaw/base';
+import { expectDefined, sometimes } from '@jackdaw/base';
 import type { BytePosition, Clock, LeaderEpoch, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/protocol';
 import { dirname, join } from 'node:path';
@@ -65,6 +65,7 @@ import { SegmentIndexes } from '../segment/segment-indexes.ts';
 import { SegmentList } from '../segment/segment-list.ts';
 import { recoverInterruptedSwaps } from './swap-recovery.ts';
 import { baseOffsetsIn, endOfIntactBatches, endOfSyncedSegments, newestSnapshotOffset } from './synced-segments.ts';
+import { keepRemains } from './unsynced-remains.ts';
 
 export interface LoadOptions {
   clock: Clock;
@@ -152,11 +153,13 @@ class Loader {
     this.#report = {
       wasUnclean: !options.hadCleanShutdown,
       scannedBytes: 0,
+      rewrittenBytes: 0,
       truncatedBytes: 0,
       deletedSegments: 0,
       rebuiltIndexes: 0,
       lostDurableRecords: false,
       wasCutInTheMiddle: false,
+      kept: null,
     };
   }
 
@@ -452,6 +455,7 @@ class Loader {
         if (this.#report.wasCutInTheMiddle) this.#options.onDamage?.();
         const isKept = isDamage || this.#wasSynced(chain.nextOffset);
         if (isKept) await this.#saveSyncedOffset();
+        else await this.#keepRemains(index - 1, Infinity, chain.nextOffset);
         this.#dropFrom(index, isKept);
         break;
       }
@@ -479,6 +483,7 @@ class Loader {
       } else sometimes('log: torn end cut');
       const isKept = !isTorn || this.#wasSynced(segment.indexes.nextOffset);
       if (isKept) await segment.whilePinned(() => this.#keepEnd(segment, end));
+      else if (isFollowed) await this.#keepRemains(index, end, segment.indexes.nextOffset);
       this.#dropFrom(index + 1, isKept);
       this.#report.truncatedBytes += segment.sizeBytes - end;
       segment.truncateTo(end, segment.indexes);
@@ -551,6 +556,14 @@ class Loader {
       originalPosition: position,
     });
     this.#hasSalvage = true;
+  }
+
+  /** Copies the intact batches after a torn write, which ends the log at `position` in the segment at `index`. */
+  async #keepRemains(index: number, position: BytePosition, endOffset: Offset): Promise<void> {
+    const last = expectDefined(this.#segments.at(index), 'the first segment that is scanned continues the log');
+    const dropped = this.#segments.all.slice(index + 1);
+    const restoredEnd = this.#isCovered(endOffset) ? (this.#options.journaled?.to ?? 0) : 0;
+    this.#report.kept = await keepRemains({ last, position, endOffset, dropped, restoredEnd });
   }
 
   /**

@@ -1,11 +1,14 @@
 /**
  * What recovery found and repaired in one log. The broker uses it for metrics, and to report data loss when it registers.
  */
+import type { KeptBatches } from '../files/kept-batches.ts';
 
 export interface RecoveryReport {
   /** Batches were checked because the last shutdown was not clean. */
   wasUnclean: boolean;
   scannedBytes: number;
+  /** The size of the records that were written again, because they may have been only in the page cache (B9). */
+  rewrittenBytes: number;
   truncatedBytes: number;
   deletedSegments: number;
   rebuiltIndexes: number;
@@ -19,4 +22,6 @@ export interface RecoveryReport {
    * loss rarely does, so the disk has probably lost synced data above the recovery point (B3).
    */
   wasCutInTheMiddle: boolean;
+  /** The intact batches that were removed because they followed a torn write, or null if there were none. */
+  kept: KeptBatches | null;
 }

@@ -6,10 +6,10 @@
  * wrong place looks the same, so a caller that keeps the records must confirm the correction (`partition/misplaced-batches.ts`).
  */
 import type { BytePosition, Offset } from '@jackdaw/base';
-import { batchBaseOffset, batchLastOffsetDelta, batchSizeInBytes } from '@jackdaw/protocol';
+import { batchBaseOffset, batchLastOffsetDelta, batchSizeInBytes, isValidCrc } from '@jackdaw/protocol';
 import { readFully } from '../disk/fs.ts';
 import { offsetCountsOf, placeBatch, type Placement } from './base-offsets.ts';
-import { scanBatches } from './batch-scanner.ts';
+import { isPlausible, scanBatches } from './batch-scanner.ts';
 import { examineDamage } from './damage-search.ts';
 import { storedBaseOffset, type BatchFile } from './next-batch.ts';
 
@@ -23,13 +23,14 @@ export interface FilePart {
   readonly isUnconfirmed?: true;
 }
 
+const headerBytes = 61;
 const readBytes = 1 << 20;
 /** The number of later parts that can confirm a base offset. */
 const lookAhead = 4;
 
-/** Yields the file's usable batches and its unusable byte ranges, in file order. Rejects with StorageError. */
-export async function* readIntactBatches(source: BatchFile): AsyncGenerator<FilePart, void> {
-  const parts = readParts(source);
+/** Yields the file's usable batches and its unusable byte ranges from `position`, in file order. Rejects with StorageError. */
+export async function* readIntactBatches(source: BatchFile, position: BytePosition = 0): AsyncGenerator<FilePart, void> {
+  const parts = readParts(source, position);
   const following: FilePart[] = [];
   /** Returns false if the file ends first. */
   const readAhead = async (count: number): Promise<boolean> => {
@@ -68,9 +69,9 @@ export async function* readIntactBatches(source: BatchFile): AsyncGenerator<File
   }
 }
 
-async function* readParts(source: BatchFile): AsyncGenerator<FilePart, void> {
+async function* readParts(source: BatchFile, position: BytePosition): AsyncGenerator<FilePart, void> {
   const { fs, file, sizeBytes } = source;
-  for (let start: BytePosition = 0; start < sizeBytes;) {
+  for (let start = position; start < sizeBytes;) {
     const limit = start + readBytes;
     const end = await scanBatches(fs, file, { start, end: sizeBytes, verifyCrc: true }, (_bytes, _position, at) => at < limit);
     if (end === start) {
@@ -88,6 +89,13 @@ async function* readParts(source: BatchFile): AsyncGenerator<FilePart, void> {
     }
     start = end;
   }
+}
+
+/** Whether the bytes are one batch with a valid CRC. Unusable bytes can be, if nothing shows where the batch belongs. */
+export function isWholeBatch(bytes: Uint8Array): boolean {
+  return (
+    bytes.length >= headerBytes && isPlausible(bytes, 0) && batchSizeInBytes(bytes, 0) === bytes.length && isValidCrc(bytes, 0)
+  );
 }
 
 /** Pairs each item with the one that follows it. */

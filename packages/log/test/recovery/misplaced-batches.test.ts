@@ -58,7 +58,9 @@ for (const isRolled of [false, true]) {
   for (const { what, producer, batch } of misplaced) {
     test(`B3: a batch in ${where} that was overwritten by ${what} is reported as lost`, async () => {
       const { disk, log } = await withSeventhBatch(batch, producer, isRolled);
-      assert.deepEqual(await restore(log), { lost: [{ firstOffset: 6, lastOffset: 6 }] });
+      const { lost, discarded } = (await restore(log)) ?? assert.fail();
+      assert.deepEqual(lost, [{ firstOffset: 6, lastOffset: 6 }]);
+      assert.deepEqual([...(disk.contentOf(discarded?.path ?? '') ?? [])], [...batch]);
       assert.deepEqual([...(disk.contentOf(segment.replace('.log', '.damaged')) ?? [])], [...batch]);
     });
   }

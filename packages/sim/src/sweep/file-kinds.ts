@@ -32,6 +32,7 @@ export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
   ['.jackdaw-first-segment', optional(/^\.jackdaw-first-segment\./)],
   ['.jackdaw-recreated', optional(/^\.jackdaw-recreated$/)],
   ['.damaged', optional(/^\d{20}\.damaged$/)],
+  ['discarded-batches', optional(/^discarded-batches$/)],
   ['.tmp', optional(/\.tmp$/)],
   ['leader-epoch-checkpoint', required(/^leader-epoch-checkpoint$/)],
   ['partition.metadata', required(/^partition\.metadata$/)],

@@ -186,7 +186,12 @@ function configsAtStart(config: BrokerConfig, mayBeOfKafka: boolean): (topicName
 }
 
 function reportRecovery(log: Notices, { name, directory, recovery }: PartitionLog): void {
-  const { truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle } = recovery;
+  const { truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle, kept } = recovery;
+  if (kept !== null) {
+    const batches = `${kept.batchCount} intact batch(es) at offsets ${kept.firstOffset}-${kept.lastOffset}`;
+    const message = `${batches} followed a torn write and were never synced: they are removed from the log, and kept in a file`;
+    log.warn({ partition: name, file: kept.path }, message);
+  }
   if (truncatedBytes === 0 && deletedSegments === 0 && !lostDurableRecords) return;
   const isDamaged = lostDurableRecords || wasCutInTheMiddle;
   const what = isDamaged ? 'log was corrupt on disk: truncated before the corruption' : 'log recovered after an unclean shutdown';

@@ -276,16 +276,24 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#loggers.of('replicas').warn(idsOf(partition), `dropping the corrupt batches at offsets ${formatRanges(lost)}`);
   }
 
-  onSalvaged(partition: Partition, { lost }: RepairResult): void {
+  onSalvaged(partition: Partition, { lost, discarded }: RepairResult): void {
     const ranges = formatRanges(lost);
+    const recovered = discarded === undefined ? 'every intact batch was recovered' : 'no offset is missing';
     const outcome =
       lost.length === 0
-        ? 'every intact batch was recovered'
+        ? recovered
         : partition.damagedFrom !== null
           ? `consumers skip offsets ${ranges} until a replica that has them takes over; if none has them, they are lost`
           : `the records at offsets ${ranges} are lost, and consumers skip them`;
     const copy = partition.desired.state.replicas.length === 1 ? 'the only copy' : "the leader's copy";
-    this.#loggers.of('replicas').error({ ...idsOf(partition), lost }, `${copy} of a log was corrupted on disk: ${outcome}`);
+    const kept =
+      discarded === undefined
+        ? ''
+        : `; ${discarded.batchCount} intact batch(es) at offsets ${discarded.firstOffset}-${discarded.lastOffset} have no ` +
+          `place in the log and are not served, but are kept in ${discarded.path}`;
+    this.#loggers
+      .of('replicas')
+      .error({ ...idsOf(partition), lost }, `${copy} of a log was corrupted on disk: ${outcome}${kept}`);
   }
 
   onGapBlocked(partition: Partition, brokerIds: readonly number[]): void {
