@@ -6,7 +6,7 @@ export type { CompactionRun } from './manager/compaction-run.ts';
 export { trimFirstSegment } from './manager/segment-trim.ts';
 export { bytesPerKey } from './compaction/offset-map.ts';
 export { readOffsetCheckpoint, type OffsetCheckpoint } from './files/checkpoint-file.ts';
-export { replaceFile } from './files/checkpoint-file.ts';
+export { replaceFile, replaceFileNow } from './files/checkpoint-file.ts';
 export type { DamagedFile, DamageOutcome } from './files/damaged-file.ts';
 export { findFlippedBit, flipBit, hasUnwrittenSector, sectorBytes, singleBitVariants } from './disk/bit-errors.ts';
 export type { RepairResult } from './partition/segment-repair.ts';
@@ -18,6 +18,8 @@ export {
   type ProcessIdentity,
   type Processes,
 } from './directories/directory-lock.ts';
+export { VolumeGuard } from './directories/volume-guard.ts';
+export type { KeptBatches } from './files/kept-batches.ts';
 export { diskSpaceOf } from './disk/disk-space.ts';
 export {
   isTransientError,

@@ -4,7 +4,7 @@
  */
 import { EventEmitter } from 'node:events';
 import type { Limits } from '@jackdaw/base';
-import { ProducerMemory, type LogDirectory, type PartitionLog } from '@jackdaw/log';
+import { ProducerMemory, VolumeGuard, type LogDirectory, type PartitionLog } from '@jackdaw/log';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { SoftState } from '@jackdaw/raft';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
@@ -14,6 +14,7 @@ import { BrokerLog } from '../web/observability/broker-log.ts';
 import { Health } from '../web/observability/health.ts';
 import { RecentRequests } from '../web/observability/recent-requests.ts';
 import { limitsOf } from '../runtime/platform/broker-limits.ts';
+import { withCheckedVolumes } from '../core/storage/checked-volumes.ts';
 import { DiskMonitor } from '../runtime/platform/disk-monitor.ts';
 import { DiskProbe } from '../runtime/platform/disk-probe.ts';
 import type { Platform } from '../runtime/platform/platform.ts';
@@ -64,6 +65,7 @@ export class NodeEnvironment {
   readonly producerMemory: ProducerMemory;
   readonly security: BrokerSecurity;
   readonly fence = new GenerationFence();
+  readonly volumes: VolumeGuard;
   readonly disks: DiskMonitor;
   readonly diskProbe: DiskProbe;
   /** The platform, with monitored disks, and inter-node links secured as configured and labeled with the quorum's generation. */
@@ -98,7 +100,8 @@ export class NodeEnvironment {
     this.log = new BrokerLog(this.loggers, { clock, timers: scheduler, loop: platform.loop }, this.audit);
     this.security = new BrokerSecurity(config, platform, this.log);
     const secured = this.security.platform;
-    this.disks = new DiskMonitor(platform, [...config.logDirs, config.metadataLogDir]);
+    this.volumes = new VolumeGuard(platform.fs);
+    this.disks = new DiskMonitor(withCheckedVolumes(platform, this.volumes, config), [...config.logDirs, config.metadataLogDir]);
     this.diskProbe = new DiskProbe(this.disks, clock);
     const { fs, openDatabase } = this.disks;
     this.platform = { ...secured, fs, openDatabase, rpc: this.fence.outgoing(secured.rpc) };
@@ -107,6 +110,7 @@ export class NodeEnvironment {
 
   close(): void {
     this.security.close();
+    this.volumes.close();
     this.timers.close();
     this.log.end();
   }

@@ -40,6 +40,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
   const logManager = await openLogs(config, {
     platform,
     log,
+    volumes: environment.volumes,
     producerMemory: environment.producerMemory,
     stalledMs: (directory) => environment.disks.stalledMs(directory),
     onDurable: (partitionLog) => void events.emit('durable', partitionLog),

@@ -17,6 +17,7 @@ import {
   dueOffsetFile,
   failureMarkerFile,
   highWatermarkFile,
+  lockFile,
   logStartOffsetFile,
   metaPropertiesFile,
   recoveryPointFile,
@@ -38,10 +39,12 @@ import type { StartCheckpoint } from '../flush/start-checkpoint.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import { SpaceGuard } from './space-guard.ts';
 import type { StallDetection } from './stall-guard.ts';
+import type { VolumeGuard } from './volume-guard.ts';
 import { SyncJournal } from '../journal/sync-journal.ts';
 
 export interface LogDirectoryOptions {
   fs: Fs;
+  volumes?: VolumeGuard | undefined;
   clock: Clock;
   path: string;
   /** The expected cluster id, or null to accept the one stored in the directory. */
@@ -151,6 +154,7 @@ export class LogDirectory {
     fs.makeDirectory(path);
     this.#lock = lockDirectory(fs, path, { processes: options.processes, token: options.newUuid() });
     try {
+      options.volumes?.watch(path, join(path, lockFile));
       this.isNew = fs.stat(join(path, metaPropertiesFile)) === null;
       const meta = this.#loadOrFormat();
       this.directoryId = meta.directoryId;
@@ -173,6 +177,7 @@ export class LogDirectory {
       );
       this.journaled = this.wasCleanlyShutDown ? noJournal : readJournal(fs, path, options.onDamagedFile);
     } catch (error) {
+      options.volumes?.release(path);
       this.#lock.release();
       throw error;
     }
@@ -336,6 +341,7 @@ export class LogDirectory {
     this.journal.close();
     for (const log of this.#all()) this.#takeLogOffline(log, error);
     this.#writeFailureMarker(error);
+    this.#options.volumes?.release(this.path);
     this.#options.onFailure(this, error);
   }
 
@@ -359,7 +365,7 @@ export class LogDirectory {
         fs.close(file);
       }
     } catch {
-      // Best effort: the disk may no longer accept writes.
+      // Best effort: the disk may no longer accept writes, or the path may lead to another volume.
     }
   }
 
@@ -537,6 +543,8 @@ export class LogDirectory {
   async #guarded(write: () => Promise<void>): Promise<void> {
     if (this.#failure !== null) return;
     try {
+      // An unchanged checkpoint is not written, but an idle broker must also notice that its directory has been replaced.
+      this.#options.volumes?.check(this.path);
       await write();
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
@@ -564,6 +572,8 @@ export class LogDirectory {
     } catch (error) {
       // Ignore a disk failure. If the lock file remains, the next process will recognize it as stale.
       if (!(error instanceof StorageError)) throw error;
+    } finally {
+      this.#options.volumes?.release(this.path);
     }
   }
 }

@@ -18,6 +18,8 @@ export interface FileStat {
   /** The wall-clock time of the last content change. */
   modifiedMs: number;
   isDirectory: boolean;
+  /** Identifies the file on this machine for as long as it is open. Absent in a simulated file system. */
+  fileId?: string;
 }
 
 /** The capacity and free space of a file system. */

@@ -124,7 +124,8 @@ export class NodeFs implements Fs {
 
   stat(path: string): FileStat | null {
     const stat = attempt(path, () => nodeFs.statSync(path, { throwIfNoEntry: false }));
-    return stat === undefined ? null : { sizeBytes: stat.size, modifiedMs: stat.mtimeMs, isDirectory: stat.isDirectory() };
+    if (stat === undefined) return null;
+    return { sizeBytes: stat.size, modifiedMs: stat.mtimeMs, isDirectory: stat.isDirectory(), fileId: `${stat.dev}:${stat.ino}` };
   }
 
   space(path: string): DiskSpace {

@@ -6,6 +6,7 @@ import type { Codecs } from '@jackdaw/protocol';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import type { Processes } from '../directories/directory-lock.ts';
 import type { StallDetection } from '../directories/stall-guard.ts';
+import type { VolumeGuard } from '../directories/volume-guard.ts';
 import type { Fs, StorageError } from '../disk/fs.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
 import type { LogConfig } from '../log-config.ts';
@@ -23,6 +24,8 @@ export interface PartitionKey {
 
 export interface LogManagerOptions {
   fs: Fs;
+  /** The guard that `fs` belongs to. It is told of each locked directory. By default, directories are not checked. */
+  volumes?: VolumeGuard | undefined;
   clock: Clock;
   /** `log.dirs`. */
   directories: readonly string[];

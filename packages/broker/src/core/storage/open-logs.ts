@@ -15,6 +15,7 @@ import {
   type LogConfig,
   type LogDirectory,
   type PartitionLog,
+  type VolumeGuard,
 } from '@jackdaw/log';
 import { buggify, rethrowIfAssertion } from '@jackdaw/base';
 import { effectiveTopicConfig } from '@jackdaw/metadata';
@@ -34,6 +35,8 @@ export interface OpenLogsOptions {
   readonly log: Notices;
   /** The pool that counts the state of producers. A restore has none. */
   readonly producerMemory?: ProducerMemory;
+  /** The guard that the platform's file system belongs to. A restore has none. */
+  readonly volumes?: VolumeGuard;
   /** See `DiskMonitor.stalledMs`. A restore does not monitor its disks. */
   readonly stalledMs?: (directory: string) => number;
   readonly onDurable: (log: PartitionLog) => void;
@@ -85,6 +88,7 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
   const { fs, clock, processes, random, scheduler } = options.platform;
   const opening = LogManager.open({
     fs,
+    volumes: options.volumes,
     clock,
     directories: config.logDirs,
     clusterId: clusterIdFor(config, fs),
