@@ -108,7 +108,7 @@ export class LogDirectory {
   readonly ignoresCase: boolean;
   /** True if the directory was unused and has just been formatted. */
   readonly isNew: boolean;
-  /** True if the directory failed during the previous run (see `rewriteUnsynced`). */
+  /** True if the directory failed during the previous run (see `rewriteOffsetOf`). */
   readonly hadFailed: boolean;
   /** True if Kafka or an older release may have run here last. Neither maintains Jackdaw's marker files. */
   readonly hadOlderWriter: boolean;
@@ -264,6 +264,21 @@ export class LogDirectory {
     );
   }
 
+  /**
+   * Returns the offset from which recovery must rewrite a log, because a sync of those records may have failed (B9). It is 0 if
+   * only the recovery point can be trusted.
+   *
+   * Every record below the checkpointed high watermark was durable, and has been synced in its segment unless the journal still
+   * needs it. In page-cache mode the high watermark proves nothing, and only the failure marker causes a rewrite.
+   */
+  rewriteOffsetOf(name: string, { flushMode }: PartitionLog['config']): Offset {
+    if (this.hadFailed || this.journaled.isDamaged) return 0;
+    if (this.wasCleanlyShutDown) return Infinity;
+    // A corrupt checkpoint has no entries.
+    const highWatermark = flushMode === 'durable' ? (this.highWatermarks.get(name) ?? 0) : Infinity;
+    return Math.min(highWatermark, this.journaled.firstOffsets.get(name) ?? Infinity);
+  }
+
   /** Replaces the damaged checkpoints that are not written periodically, so that the next start does not report them again. */
   async resetDamagedCheckpoints(): Promise<void> {
     if (this.damagedCheckpoints.has(dueOffsetFile)) await this.checkpointDueOffsets(new Map());
@@ -318,10 +333,17 @@ export class LogDirectory {
     yield* this.copies.values();
   }
 
-  /** Starts a new journal. The old journal must already have been replayed and flushed. Throws StorageError. */
-  beginJournal(): void {
+  /**
+   * Deletes the previous run's journal and failure marker, and starts a new journal. Every recovered log must have been synced.
+   * Throws StorageError.
+   */
+  finishRecovery(): void {
+    const { fs } = this.#options;
     this.journaled = { ...noJournal, isDamaged: this.journaled.isDamaged };
     this.journal.open();
+    if (!this.hadFailed) return;
+    fs.unlink(join(this.path, failureMarkerFile));
+    fs.syncDirectoryNow(this.path);
   }
 
   /** Registers a log, or the copy of a log that is moving here. */
@@ -367,13 +389,6 @@ export class LogDirectory {
     } catch {
       // Best effort: the disk may no longer accept writes, or the path may lead to another volume.
     }
-  }
-
-  /** Removes the failure marker. Call this after all logs have been rewritten and synced. */
-  async removeFailureMarker(): Promise<void> {
-    const { fs } = this.#options;
-    fs.unlink(join(this.path, failureMarkerFile));
-    await fs.syncDirectory(this.path);
   }
 
   /** Checkpoints the recovery points of all logs, after first writing their leader epoch files. */

@@ -74,6 +74,8 @@ export class MemoryFs implements Fs {
   failWriteAfter: number | null = null;
   failReadAfter: number | null = null;
   failSyncAfter: number | null = null;
+  /** The syncs of files whose paths match fail with EIO, as when a thin volume has no blocks left for them. */
+  failSyncsOf: RegExp | null = null;
   /** Makes the next `truncate` fail. */
   failTruncate = false;
   /** Operations fail with EIO for as long as they are in this set. */
@@ -202,6 +204,7 @@ export class MemoryFs implements Fs {
   #syncFile(file: MemoryFile, sequence: number, openedAs: string): void {
     try {
       this.#expectAlive(openedAs);
+      if (this.failSyncsOf?.test(openedAs) === true) this.#maybeFail('sync', 0);
       this.#countSync();
     } catch (error) {
       file.failSync(sequence, this.#options.prng ?? null);

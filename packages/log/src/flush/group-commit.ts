@@ -98,8 +98,9 @@ export class GroupCommit {
     const startedMs = clock.monotonicMs();
     try {
       await syncFiles(this.#log, durable.syncedOffset);
-      // If the log was closed during the sync, its closed segments were skipped, so the durable offset must not advance.
-      if (status.isClosed) return true;
+      // If the log was closed during the sync, its closed segments were skipped. If it went offline, another sync of the same
+      // file may have received the error. Either way, the durable offset must not advance.
+      if (status.isOver) return true;
       durable.onSynced(end);
       this.#lastSyncMs = clock.monotonicMs();
       this.#onSynced?.(this.#lastSyncMs - startedMs);

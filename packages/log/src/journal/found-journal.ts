@@ -20,13 +20,15 @@ export interface JournaledRange {
 export interface FoundJournal {
   /** The ranges of each log name that has entries, keyed by topic id. The topic that was written last comes last. */
   readonly ranges: ReadonlyMap<string, ReadonlyMap<string, JournaledRange>>;
+  /** The lowest offset among each log name's entries. */
+  readonly firstOffsets: ReadonlyMap<string, Offset>;
   /** Reads the entries of all logs in write order. Throws StorageError. */
   readonly entries: () => Iterable<JournalEntry>;
   /** True if synced frames are corrupt or missing, so that any log may have lost records. */
   readonly isDamaged: boolean;
 }
 
-export const noJournal: FoundJournal = { ranges: new Map(), entries: () => [], isDamaged: false };
+export const noJournal: FoundJournal = { ranges: new Map(), firstOffsets: new Map(), entries: () => [], isDamaged: false };
 
 /** Throws StorageError. */
 export function readJournal(fs: Fs, directory: string, onDamagedFile?: DamageListener): FoundJournal {
@@ -54,7 +56,7 @@ export function readJournal(fs: Fs, directory: string, onDamagedFile?: DamageLis
   if (runs.length > 0) sometimes('log: journal found after a crash');
   const marks = readMarks(runs);
   const entries = (): Iterable<JournalEntry> => neededEntries(runs, marks);
-  return { ranges: rangesOf(entries()), entries, isDamaged: damaged.length > 0 };
+  return { ...offsetsOf(entries()), entries, isDamaged: damaged.length > 0 };
 }
 
 interface UsableFrames {
@@ -126,13 +128,15 @@ function* neededEntries(runs: readonly FrameRun[], byLog: ReadonlyMap<string, Lo
   }
 }
 
-function rangesOf(entries: Iterable<JournalEntry>): FoundJournal['ranges'] {
+function offsetsOf(entries: Iterable<JournalEntry>): Pick<FoundJournal, 'ranges' | 'firstOffsets'> {
+  const firstOffsets = new Map<string, Offset>();
   const ranges = new Map<string, Map<string, JournaledRange>>();
   for (const { name, topicId, from, to } of entries) {
+    firstOffsets.set(name, Math.min(from, firstOffsets.get(name) ?? from));
     const byTopic = ranges.get(name) ?? new Map<string, JournaledRange>();
     const last = byTopic.get(topicId);
     byTopic.delete(topicId);
     ranges.set(name, byTopic.set(topicId, { from: last?.to === from ? last.from : from, to }));
   }
-  return ranges;
+  return { ranges, firstOffsets };
 }

@@ -103,7 +103,6 @@ export class FoundLogs {
       if (directory.damagedCheckpoints.size > 0) await directory.resetDamagedCheckpoints();
       await restoreLogs(directory, this.#options);
       this.#checkLogEnds(directory);
-      if (!directory.isOffline) directory.beginJournal();
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
       directory.goOffline(error);
@@ -137,27 +136,22 @@ export class FoundLogs {
     }
   }
 
-  /** Rewrites unsynced data after a disk failure in the previous run, since it may exist only in the page cache (B9). */
-  async rewrite(directory: LogDirectory): Promise<void> {
+  /**
+   * Syncs the records that recovery found above the recovery points, and then gives up the journal's copy of them (B9). Until
+   * then a log's durable offset is its old recovery point, which would understate the log in an election (A30) and lower its
+   * saved high watermark. A log that fails takes the directory offline.
+   */
+  async finish(directory: LogDirectory): Promise<void> {
+    await visitAll([...directory.logs.values()], this.#maxConcurrency, async (log) => {
+      // First wait for any sync that the flusher started when the log was opened.
+      await log.current.commits.settled();
+      if (log.needsSync && (log.durableOffset < log.logEndOffset || log.recovery.rewrittenBytes > 0)) await log.syncOnce();
+    });
     try {
-      await visitAll(directory.logs.values(), this.#maxConcurrency, (log) => log.upkeep.rewriteAndFlush());
-      if (!directory.isOffline) await directory.removeFailureMarker();
+      if (!directory.isOffline) directory.finishRecovery();
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
       directory.goOffline(error);
     }
-  }
-
-  /**
-   * Syncs the records that recovery found above the recovery points. Until then a log's durable offset is its old recovery
-   * point, which would understate the log in an election (A30) and lower its saved high watermark. A log that fails takes
-   * itself offline.
-   */
-  async syncRecovered({ logs }: LogDirectory): Promise<void> {
-    await visitAll([...logs.values()], this.#maxConcurrency, async (log) => {
-      // First wait for any sync that the flusher started when the log was opened.
-      await log.current.commits.settled();
-      if (log.needsSync && log.durableOffset < log.logEndOffset) await log.syncOnce();
-    });
   }
 }

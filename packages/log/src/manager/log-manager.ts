@@ -107,8 +107,7 @@ export class LogManager {
       manager.#expectUsable();
       for (const directory of directories) await manager.#found.open(directory);
       for (const directory of directories) if (!directory.isOffline) await manager.#found.restore(directory);
-      for (const directory of directories) if (directory.hadFailed) await manager.#found.rewrite(directory);
-      await Promise.all(directories.map((directory) => manager.#found.syncRecovered(directory)));
+      await Promise.all(directories.map((directory) => manager.#found.finish(directory)));
       manager.#expectUsable();
       await resolveDuplicates(directories, manager.#removed, options.onConflictingLogs);
       await manager.moves.openFound();

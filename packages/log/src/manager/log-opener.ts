@@ -1,6 +1,7 @@
 /**
  * Opens logs, connecting each to its log directory and to the shared tail cache and open-file limits.
  */
+import { basename } from 'node:path';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import type { RemovedLogs } from '../directories/removed-logs.ts';
 import { highWatermarkFile, recoveryPointFile } from '../files/file-names.ts';
@@ -47,6 +48,8 @@ export class LogOpener {
     const { fs, clock, maxProducerIdExpirationMs, codecs, onSynced } = this.#options;
     const { name } = log;
     const isCheckpointed = !log.isNew && !wasStray;
+    // The copy of a moving log has no high watermark, and may be opened long after the run in which it was written.
+    const isCopy = basename(path) !== name;
     if (isCheckpointed) await directory.dropStaleEntries(log, this.#options.onDamage);
     return PartitionLog.open({
       fs,
@@ -60,6 +63,7 @@ export class LogOpener {
       // A log without a checkpoint entry gets recovery point 0, so that it is scanned in full.
       recoveryPoint: isCheckpointed ? (directory.recoveryPoints.get(name) ?? 0) : 0,
       highWatermark: isCheckpointed ? (directory.highWatermarks.get(name) ?? 0) : 0,
+      rewriteOffset: isCheckpointed && !isCopy ? directory.rewriteOffsetOf(name, log.config) : 0,
       logStartOffset: isCheckpointed ? (directory.logStartOffsets.get(name) ?? 0) : 0,
       isLogStartIdentified: directory.isLogStartIdentified(name),
       compactedOffset: isCheckpointed ? (directory.compactedOffsets.get(name) ?? 0) : 0,

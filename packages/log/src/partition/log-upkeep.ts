@@ -9,7 +9,6 @@ import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import { findGap, removeGapMarkers, type Gap } from '../files/gap-markers.ts';
 import { unmarkRecreated } from '../files/recreated-marker.ts';
 import { removeSalvage } from '../files/salvage-files.ts';
-import { rewriteUnsynced } from '../flush/rewrite-unsynced.ts';
 import { retainLog } from './log-retention.ts';
 import { salvageableEndOffset, salvageLog } from './log-salvage.ts';
 import type { MaintainedLog } from './maintained-log.ts';
@@ -227,14 +226,6 @@ export class LogUpkeep {
       // Ignore the error if the log was closed during the write, because its directory may have been renamed.
       if (!status.isClosed) throw error;
     }
-  }
-
-  /** Rewrites and syncs the unsynced data after a failed fsync, which leaves it unknown what reached the disk (B9). */
-  async rewriteAndFlush(): Promise<void> {
-    const { current } = this.#log;
-    await rewriteUnsynced(current, current.durable.syncedOffset);
-    await current.commits.syncOnce();
-    await current.commits.flush();
   }
 
   /** Resolves once no compaction or repair is in progress. */

@@ -28,6 +28,7 @@ import { ReadEnds } from '../reading/read-ends.ts';
 import { TailCache } from '../reading/tail-cache.ts';
 import { loadLog, type LoadedLog } from '../recovery/log-loader.ts';
 import type { RecoveryReport } from '../recovery/recovery-report.ts';
+import { rewriteUnsynced } from '../recovery/rewrite-unsynced.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 import type { PartitionLogOptions } from './partition-log-options.ts';
@@ -272,8 +273,10 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   const hasShrunk = report.lostDurableRecords || report.wasCutInTheMiddle || segments.endOffset < segments.compactedOffset;
   try {
     if (hasShrunk) log.lowerCompactedOffset(0);
+    const evidence = { recoveryPoint, rewriteOffset: options.rewriteOffset ?? 0 };
+    if (report.wasUnclean) report.rewrittenBytes = await rewriteUnsynced(log, evidence);
   } catch (error) {
-    log.producers.release();
+    log.release();
     throw error;
   }
   // A clean shutdown has synced the active segment and its name, so the first append can use the journal. Otherwise a restarted

@@ -24,6 +24,8 @@ export interface PartitionLogOptions {
   recoveryPoint: Offset;
   /** The saved high watermark. With `flushMode` `durable`, every record below it was once on disk. */
   highWatermark?: Offset;
+  /** Recovery rewrites the records from this offset or from the recovery point, whichever is higher (B9). Default: 0. */
+  rewriteOffset?: Offset;
   logStartOffset: Offset;
   /** False if the checkpoint does not say which topic id `logStartOffset` was written for. Default: true. */
   isLogStartIdentified?: boolean;

@@ -7,6 +7,7 @@
 
 import { type Offset, sometimes } from '@jackdaw/base';
 import { join } from 'node:path';
+import { syncOrFail, syncOrFailNow } from '../disk/final-sync.ts';
 import { readSmallRange, writeFully } from '../disk/fs.ts';
 import { offsetOfFileName, segmentFileName, snapshotSuffix } from '../files/file-names.ts';
 import type { PartitionDirectory } from '../files/partition-directory.ts';
@@ -97,6 +98,23 @@ export class SnapshotFiles {
   }
 
   /**
+   * Writes the first snapshot at or above the recovery point again, because its sync may have failed in the previous run (B9).
+   * Call this after recovery, which has deleted or recreated the later ones. Throws StorageError.
+   */
+  rewriteInherited(recoveryPoint: Offset): void {
+    const offset = this.#offsets.find((one) => one >= recoveryPoint);
+    if (offset === undefined || this.#unsynced.has(offset)) return;
+    const { fs } = this.#directory;
+    const file = fs.open(this.#pathOf(offset), 'write');
+    try {
+      writeFully(fs, file, [readSmallRange(fs, file, 0, fs.size(file))], 0);
+    } finally {
+      fs.close(file);
+    }
+    this.#unsynced.add(offset);
+  }
+
+  /**
    * Syncs the new snapshots as part of a group commit. Once the recovery point has passed a segment roll, recovery no longer
    * recreates the snapshot there (C1). Rejects with StorageError.
    */
@@ -115,7 +133,7 @@ export class SnapshotFiles {
     if (fs.stat(path) === null) return;
     const file = fs.open(path, 'write');
     try {
-      await fs.dataSync(file);
+      await syncOrFail(fs, file, path);
     } finally {
       fs.close(file);
     }
@@ -129,7 +147,7 @@ export class SnapshotFiles {
     const { fs } = this.#directory;
     const file = fs.open(this.#pathOf(offset), 'write');
     try {
-      fs.dataSyncNow(file);
+      syncOrFailNow(fs, file, this.#pathOf(offset));
     } finally {
       fs.close(file);
     }

@@ -5,7 +5,8 @@
 import type { Offset } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 import { join } from 'node:path';
-import { isTransientError, readSmallFile, writeFully, type Fs } from '../disk/fs.ts';
+import { isTransientError, readSmallFile, type Fs } from '../disk/fs.ts';
+import { replaceFileNow } from '../files/checkpoint-file.ts';
 import {
   offsetOfFileName,
   salvageSuffix,
@@ -26,13 +27,7 @@ export function saveTransactionIndex(fs: Fs, directory: string, baseOffset: Offs
   // An earlier recovery already saved the index from before its truncation.
   if (fs.stat(pathOf(abortedSuffix)) !== null) return;
   try {
-    const file = fs.open(pathOf(abortedSuffix), 'write');
-    try {
-      writeFully(fs, file, [index], 0);
-      fs.dataSyncNow(file);
-    } finally {
-      fs.close(file);
-    }
+    replaceFileNow(fs, pathOf(abortedSuffix), index);
   } catch (error) {
     // A full disk must not keep the log from opening. The salvage then reports the transactions as uncertain.
     if (!isTransientError(error)) throw error;

@@ -20,6 +20,7 @@ import {
 } from '../files/file-names.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
 import type { PartitionDirectory } from '../files/partition-directory.ts';
+import { syncOrFailNow } from '../disk/final-sync.ts';
 import { StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import { transactionIndexChecksum } from './transaction-index-file.ts';
 import { TransactionIndex } from './transaction-index.ts';
@@ -200,7 +201,7 @@ export class Segment {
     if (this.#mayGrowBack) {
       // Sync the truncation first. A crash that undid it but kept this append would restore the removed batches, followed by
       // valid ones. Replication would not notice, because it compares only the epoch of the last batch.
-      this.context.fs.dataSyncNow(file);
+      syncOrFailNow(this.context.fs, file, this.path(logSuffix));
       this.#mayGrowBack = false;
     }
     try {

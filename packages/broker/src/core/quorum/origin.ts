@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
-import { readSmallFile, writeFully, type Fs } from '@jackdaw/log';
+import { readSmallFile, replaceFileNow, type Fs } from '@jackdaw/log';
 import { brokersAwaitingRestore, isNeverRestored, type MetadataImage } from '@jackdaw/metadata';
 import type { RaftStatus } from '@jackdaw/raft';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
@@ -83,14 +83,7 @@ export function safeRestoreOptions(text: string): string {
 }
 
 function writeText(fs: Fs, directory: string, name: string, text: string): void {
-  const file = fs.open(join(directory, name), 'write');
-  try {
-    writeFully(fs, file, [utf8Encode(text)], 0);
-    fs.dataSyncNow(file);
-  } finally {
-    fs.close(file);
-  }
-  fs.syncDirectoryNow(directory);
+  replaceFileNow(fs, join(directory, name), utf8Encode(text));
 }
 
 function readText(fs: Fs, path: string): string | null {

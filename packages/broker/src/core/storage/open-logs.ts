@@ -69,6 +69,7 @@ export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): 
   for (const directory of manager.missing)
     options.log.warn({ directory }, 'a partition is missing from the disk: this broker must catch up before it can lead');
   for (const log of manager.logs()) reportRecovery(options.log, log);
+  reportRewrite(options.log, manager);
   // A whole partition is missing, which a later startup might not notice. Forget the last registration, so that the controller
   // cannot take this broker's logs for complete.
   if (manager.missing.length > 0) forgetLastRegistration(options.platform.fs, config.logDirs);
@@ -200,4 +201,11 @@ function reportRecovery(log: Notices, { name, directory, recovery }: PartitionLo
   const isDamaged = lostDurableRecords || wasCutInTheMiddle;
   const what = isDamaged ? 'log was corrupt on disk: truncated before the corruption' : 'log recovered after an unclean shutdown';
   log.warn({ partition: name, directory, truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle }, what);
+}
+
+function reportRewrite(log: Notices, manager: LogManager): void {
+  const sizes = [...manager.logs()].map(({ recovery }) => recovery.rewrittenBytes).filter((sizeBytes) => sizeBytes > 0);
+  if (sizes.length === 0) return;
+  const fields = { partitions: sizes.length, rewrittenBytes: sizes.reduce((sum, sizeBytes) => sum + sizeBytes) };
+  log.info(fields, 'rewrote the latest records after an unclean shutdown, in case a sync of them had failed');
 }
