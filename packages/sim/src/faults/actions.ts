@@ -54,6 +54,7 @@ export type FaultKind =
   | 'cut-and-crash'
   | 'cut-and-roll'
   | 'fail-in-sync'
+  | 'fail-write-back'
   | 'trim-and-fill'
   | 'rot-twice'
   | 'rot-down'

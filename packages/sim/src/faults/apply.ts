@@ -36,7 +36,7 @@ import { cutCompaction } from '../scenarios/compaction.ts';
 import { rotAlone, rotBehind, rotDown, rotEpoch, rotIndex, rotTwice } from '../scenarios/corruption.ts';
 import { recreateTopic, trimAndFill, trimUnderWalk } from '../scenarios/deletion.ts';
 import { failInAppend, failInRelease, failInRound } from '../scenarios/delivery.ts';
-import { failInSync, stopWhileHung } from '../scenarios/disks.ts';
+import { failInSync, failWriteBack, stopWhileHung } from '../scenarios/disks.ts';
 import { killInRebalance } from '../scenarios/groups.ts';
 import { drain } from '../scenarios/membership.ts';
 import {
@@ -114,6 +114,7 @@ const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   'cut-and-crash': cutAndCrash,
   'cut-and-roll': cutAndRoll,
   'fail-in-sync': failInSync,
+  'fail-write-back': failWriteBack,
   'trim-and-fill': trimAndFill,
   'rot-twice': rotTwice,
   'rot-down': rotDown,

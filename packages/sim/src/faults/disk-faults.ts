@@ -4,6 +4,7 @@
 import { sometimes } from '@jackdaw/base';
 import { databaseDirectory, logDirectories, type SimNode } from '../node/sim-node.ts';
 import { pick, pickTarget, type FaultContext } from './context.ts';
+import { killWithin } from './process-faults.ts';
 
 /** Slows every disk operation, or makes syncs hang, for the fault's duration. */
 export function slowDisk(context: FaultContext): void {
@@ -74,12 +75,14 @@ function failDisk(context: FaultContext, operation: 'sync' | 'write' | 'read'): 
   else if (operation === 'sync') disk.failSyncAfter = after;
   else if (operation === 'write') disk.failWriteAfter = after;
   else disk.failReadAfter = after;
-  replaceAfterwards(context, node, () => {
+  const repair = (): void => {
     disk.failing.delete(operation);
     disk.failSyncAfter = null;
     disk.failWriteAfter = null;
     disk.failReadAfter = null;
-  });
+  };
+  if (prng.chance(0.5)) replaceAfterwards(context, node, repair);
+  else restartOnSameCache(context, node, repair);
 }
 
 export function failingDatabase(context: FaultContext): void {
@@ -110,3 +113,30 @@ export function replaceAfterwards({ cluster, action, prng, book }: FaultContext,
     book.release(node.id);
   });
 }
+
+const failureMarker = '.jackdaw-failed';
+
+/**
+ * Repairs the disk after the fault's duration, and restarts the broker without a reboot, as a supervisor does. The page cache
+ * still has the data of the failed syncs. The disk may have refused the failure marker, and the recovery may be interrupted.
+ */
+export function restartOnSameCache(context: FaultContext, node: SimNode, repair: () => void): void {
+  const { cluster, action, prng, book } = context;
+  const { process } = node;
+  cluster.withDiskFaults.add(node.id);
+  book.hold(node.id);
+  book.undoAfter(action.durationMs, () => {
+    repair();
+    const hasExited = process?.isDead === true && !node.isRunning;
+    if (hasExited) sometimes('fault: a broker restarts on the page cache of a failed disk');
+    if (hasExited && prng.chance(0.5)) {
+      cluster.note(node.host, 'its disk has refused the failure marker');
+      for (const directory of logDirectories(cluster.plan.settings)) node.disk.unlink(`${directory}/${failureMarker}`);
+    }
+    book.release(node.id);
+    if (hasExited && !cluster.world.network.isHealed && prng.chance(0.3)) killWithin(context, node, recoveryCalls);
+  });
+}
+
+/** Roughly the number of disk operations in the recovery of a few logs. */
+const recoveryCalls = 150;

@@ -101,6 +101,7 @@ const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
   'cut-and-crash': [100, 500],
   'cut-and-roll': [0, 0],
   'fail-in-sync': [300, 900],
+  'fail-write-back': [300, 900],
   'trim-and-fill': [0, 500],
   'rot-twice': [0, 0],
   'rot-down': [0, 0],

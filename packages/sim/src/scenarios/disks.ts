@@ -1,17 +1,27 @@
 /**
- * Scenarios with disks that are full, lose power during a write, fail while a log's files are synced one by one, or hang during
- * a shutdown.
+ * Scenarios with disks that are full, lose power during a write, fail while a log's files are synced one by one, fail on all
+ * replicas at once, or hang during a shutdown.
  */
 import { sometimes } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
 import { pick, type FaultContext } from '../faults/context.ts';
-import { replaceAfterwards } from '../faults/disk-faults.ts';
+import { replaceAfterwards, restartOnSameCache } from '../faults/disk-faults.ts';
 import { holdDown } from '../faults/process-faults.ts';
 import { logOf, pickPartition, slowDiskMs, slowDown, when, type PickedPartition } from '../faults/steps.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import { tenantTopic } from '../workload/plan.ts';
 import { makeChanges } from './quorum.ts';
-import { busy, fastFailover, faultsOf, manyWriters, redundant, scripted, topicsOf, type Scenario } from './scenario.ts';
+import {
+  busy,
+  fastFailover,
+  faultsOf,
+  manyWriters,
+  noCheckpoints,
+  redundant,
+  scripted,
+  topicsOf,
+  type Scenario,
+} from './scenario.ts';
 
 export const fullDisks: Scenario = {
   name: 'disks/full',
@@ -96,6 +106,42 @@ const manySegments = 4;
 
 function unsyncedSegments(log: PartitionLog | null): number {
   return log?.segmentBaseOffsets.filter((baseOffset) => baseOffset >= log.durableOffset).length ?? 0;
+}
+
+/** Shared storage fails for a moment, the brokers restart without a reboot, and the power fails only later (B9). */
+export const failedWriteBacks: Scenario = {
+  name: 'disks/failed-write-back',
+  reaches: ['fault: a broker restarts on the page cache of a failed disk', 'log: recovered records rewritten'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(prng, [
+      ['fail-write-back', 'any', 900, 1_400, 600],
+      ['power-cut-all', 'any', 3_200, 4_000, 100],
+    ]),
+    settings: {
+      ...fastFailover,
+      ...redundant,
+      ...noCheckpoints,
+      'replica.high.watermark.checkpoint.interval.ms': String(prng.between(20, 400)),
+    },
+    topics: topicsOf(prng, 3),
+    workload: manyWriters,
+    always: prng.chance(0.7) ? ['log: journal for a few logs'] : [],
+  })),
+};
+
+/** Fails the syncs of segments on every machine, while the journals can still be synced. */
+export function failWriteBack(context: FaultContext): void {
+  const { cluster, prng } = context;
+  const failing = prng.chance(0.8) ? /\.log$/ : /\.(log|snapshot|index|timeindex|txnindex|size|tmp)$/;
+  for (const node of cluster.running) {
+    cluster.note(node.host, `syncs of ${failing.source} fail`);
+    node.disk.failSyncsOf = failing;
+    // Settle the journaled logs now, which a short run would otherwise rarely do.
+    node.process?.after(prng.below(200), 'settle', () => {
+      for (const log of node.services?.logManager.logs() ?? []) log.current.flusher.markDirty(log);
+    });
+    restartOnSameCache(context, node, () => void (node.disk.failSyncsOf = null));
+  }
 }
 
 /** A topic is deleted while a broker that hosts it is shutting down and waiting for its disk. */

@@ -23,7 +23,7 @@ import * as truncation from './truncation.ts';
 /** A weight is the number of seeds that the scenario gets in each rotation. */
 const table: readonly (readonly [weight: number, scenario: Scenario])[] = [
   [2, random.plain],
-  [15, random.logins],
+  [13, random.logins],
   [3, quorum.loneLeaders],
   [3, quorum.halfReplicatedEntries],
   [2, quorum.lateGrants],
@@ -56,9 +56,10 @@ const table: readonly (readonly [weight: number, scenario: Scenario])[] = [
   [2, truncation.crashesBetweenBatches],
   [1, truncation.cutsAndRolls],
   [3, truncation.cutsToPoints],
-  [4, disks.fullDisks],
+  [3, disks.fullDisks],
   [1, disks.tornWrites],
   [1, disks.failuresInSyncs],
+  [3, disks.failedWriteBacks],
   [2, disks.stopsOnHungDisks],
   [6, sidelining.sickDisks],
   [4, sidelining.brokenLinks],
