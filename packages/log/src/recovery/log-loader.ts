@@ -63,6 +63,7 @@ import { readIntactBatches } from '../segment/intact-batches.ts';
 import { Segment, type SegmentContext } from '../segment/segment.ts';
 import { SegmentIndexes } from '../segment/segment-indexes.ts';
 import { SegmentList } from '../segment/segment-list.ts';
+import { estimateCreationTimes } from './creation-times.ts';
 import { recoverInterruptedSwaps } from './swap-recovery.ts';
 import { baseOffsetsIn, endOfIntactBatches, endOfSyncedSegments, newestSnapshotOffset } from './synced-segments.ts';
 import { keepRemains } from './unsynced-remains.ts';
@@ -224,6 +225,7 @@ class Loader {
     this.#epochs.truncateFromEnd(this.#segments.endOffset);
     this.#epochs.truncateFromStart(this.#segments.startOffset);
     this.#aborted.reportDamage();
+    await estimateCreationTimes(this.#segments, this.#options.config);
     return {
       segments: this.#segments,
       epochs: this.#epochs,

@@ -125,7 +125,7 @@ export async function loadIndexes(log: IndexedLog): Promise<LoadedIndexes> {
   return { indexes, wereRebuilt: false };
 }
 
-async function firstTimestampOf(log: IndexedLog): Promise<number | null> {
+export async function firstTimestampOf(log: IndexedLog): Promise<number | null> {
   const header = new Uint8Array(headerBytes);
   const count = await readFully(log.fs, log.file, header, 0);
   return count === headerBytes && isPlausible(header, 0) ? batchMaxTimestamp(header, 0) : null;

@@ -49,8 +49,8 @@ export function newTransactionIndex({ fs, directory, openSegments }: SegmentCont
 export class Segment {
   readonly baseOffset: Offset;
   readonly context: SegmentContext;
-  /** The wall-clock creation time or, for a segment found at startup, its file's modification time. */
-  readonly createdMs: number;
+  /** The wall-clock creation time. For a segment found at startup, it is an estimate (see `recovery/creation-times.ts`). */
+  createdMs: number;
   lastAppendMs: number;
   /** A fixed per-segment jitter that keeps many logs from rolling at the same time (`segment.jitter.ms`). */
   jitterMs = 0;
