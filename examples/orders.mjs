@@ -23,6 +23,7 @@ export async function placeOrder(producer, order) {
  */
 export async function consumeOrders(consumer, handle) {
   await consumer.connect();
+  // Without `fromBeginning`, a partition with no committed offset would lose the orders that arrive while the consumer rejoins.
   await consumer.subscribe({ topics: [ordersTopic], fromBeginning: true });
   await consumer.run({
     eachMessage: async ({ partition, message }) => {

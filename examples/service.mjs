@@ -11,6 +11,7 @@ const kafka = new Kafka({ clientId: 'example-service', brokers: await findBroker
 const admin = kafka.admin();
 const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
 // If a member is killed, the group waits for its session timeout before it reassigns that member's partitions.
+// After a broker fails, kafkajs pauses until its slowest fetch has returned, so a short wait shortens that pause.
 const consumer = kafka.consumer({ groupId: 'example.shipping', sessionTimeout: 10_000, maxWaitTimeInMs: 1_000 });
 
 const shutdown = new AbortController();

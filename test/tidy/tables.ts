@@ -102,6 +102,7 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
       'core/storage',
       'core/fetch',
       'core/append',
+      'core/workarounds',
       'features/host',
       'features/audit',
       'features/delivery',

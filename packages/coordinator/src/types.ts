@@ -174,6 +174,13 @@ export interface RequestContext extends Now {
   readonly defersMatching?: boolean;
   /** Charges the client for state that the group derives from topic metadata. If omitted, there is no limit. */
   readonly tryGrow?: TryGrow;
+  /**
+   * Called when a stable classic group's leader rejoins with an unchanged subscription. If it returns true, the leader gets the
+   * current generation instead of starting a rebalance, and its SyncGroup must then have `mayHaveKeptGeneration`.
+   */
+  readonly shouldKeepGeneration?: () => boolean;
+  /** If true, a stable classic group rebalances when its leader submits an assignment that differs from the current one. */
+  readonly mayHaveKeptGeneration?: boolean;
   /** If omitted, a streams group's internal topics are not created. */
   readonly topicCreator?: InternalTopicCreator;
 }

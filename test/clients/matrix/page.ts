@@ -153,6 +153,8 @@ version as its librdkafka. PHP, C and C++ programs use the librdkafka that is in
 
 const settings = `## Settings to change
 
+[Surviving a failover](failover.md) says which Node.js client we recommend, and what each client needs when a broker fails.
+
 - With kafka-python 1.4 and 2.0, set \`retries=5\`. These versions do not retry by default, so a leader change would fail
   their writes.
 - With kafkajs, write to only one partition of one topic in each call of \`send\` or \`sendBatch\`: pass a single message, or
@@ -207,13 +209,15 @@ affects Apache Kafka too. No data is lost, but the application must be restarted
 bootstraps again when it believes that all are down, which can trigger the bug. That can happen during a rolling
 restart, even though only one broker is down at a time.
 
-Jackdaw works around the bug in the other common cases, in ways that you may notice:
+Jackdaw [works around](../reference/client-workarounds.md) the bug in the common cases, in ways that you may notice:
 
 - **A broker stays in the metadata for 60 seconds after it stops**, for all librdkafka clients except .NET's. During that time,
   \`kcat -L\` counts the stopped broker, and \`list_consumer_groups\` reports an error for it.
 - **A producer that seems to hang is disconnected.** In the 15 minutes after a broker
   [goes silent](#when-a-machine-goes-silent), Jackdaw disconnects any librdkafka producer that has not ended its transaction 3 s
   after calling \`send_offsets_to_transaction\`. The producer reconnects, and its transaction continues.
+- **A producer that hangs after a restart is disconnected.** In the 15 minutes after a broker starts or stops, this happens if its
+  offsets have not reached the group coordinator within 3 s.
 - **A .NET producer that seems to hang is disconnected after a broker stops or restarts, too.**
   Give \`SendOffsetsToTransaction\` a timeout of at least 10 s, so that it has time to reconnect and finish.
 

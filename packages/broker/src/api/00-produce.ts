@@ -27,7 +27,7 @@ export const produceHandler = defineHandler({
     whenLeaderReady(broker, { request, connection, proceed }),
   handle: (broker, request, { version, connection, access, clientId, receivedMs }) => {
     broker.features.usage.onProduce(connection, request, receivedMs);
-    const rejection = request.acks === 0 ? null : broker.recentlyFenced.maybeRejectProduce(connection);
+    const rejection = request.acks === 0 ? null : broker.workarounds.recentlyFenced.maybeRejectProduce(connection);
     if (rejection !== null) return rejection.then(() => toErrorResponse(request, ErrorCode.NOT_LEADER_OR_FOLLOWER, null));
     const respond = (topics: readonly TopicResult[]): HandlerResponse<ProduceResponseDraft> => {
       if (request.acks === 0) return topics.some(hasError) ? closeConnection : noResponse;

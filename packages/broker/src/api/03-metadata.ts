@@ -59,6 +59,8 @@ async function handleMetadata(
   context: RequestContext,
 ): Promise<MetadataResponseDraft> {
   if (context.version < firstVersionWithTopicIds && hasTopicIds(request)) return rejectAll(request, ErrorCode.INVALID_REQUEST);
+  const delay = broker.workarounds.kafkajs.maybeDelayMetadata(context.connection, context.version);
+  if (delay !== null) await delay;
   const wantsAll = request.topics === null || (context.version === 0 && request.topics.length === 0);
   const mayCreate = request.allowAutoTopicCreation && broker.config.view.boolean('auto.create.topics.enable');
   const { access } = context;
@@ -89,7 +91,7 @@ async function handleMetadata(
         findOrFail(image, requested, { describe, access, uncreatable }),
       );
   const aliveIds = [...image.brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId);
-  const listedIds = [...aliveIds, ...broker.recentlyFenced.listedFor(context.connection)];
+  const listedIds = [...aliveIds, ...broker.workarounds.recentlyFenced.listedFor(context.connection, context.version)];
   return {
     throttleTimeMs: 0,
     brokers: endpointsOf(image, listedIds, context.connection.listenerName),

@@ -13,6 +13,7 @@ import { leaderOffsetKey, leaderOffsetsOf } from './shared/leader-offsets.ts';
 import { to } from '../core/security/access-guard.ts';
 import { defineHandler, type RequestContext } from './dispatch/handler.ts';
 import { topicNameOf } from '../core/replica/topic-lookup.ts';
+import { maybeForwardOffsetFetch } from '../core/workarounds/forward-offset-fetch.ts';
 
 type GroupResponse = OffsetFetchResponse['groups'][number];
 
@@ -101,17 +102,20 @@ async function advanceImpliedOffsets(broker: BrokerServices, groups: readonly Gr
     result.committedOffset = starts.get(leaderOffsetKey(topicName, partition)) ?? 0;
 }
 
-/** Returns the offsets that a mirror compares with its source's. */
+/** Returns the offsets that a mirror compares with its source's, or that another broker has been asked for. It never forwards. */
 export async function fetchOffsetsForBroker(
   broker: BrokerServices,
   request: OffsetFetchRequest,
   version: number,
 ): Promise<ReturnType<typeof offsetFetchResponseOf>> {
   const context = { version, clientId: '', clientHost: '' };
-  const groups = offsetFetchGroupsOf(request, version).map((group) =>
-    fetchGroup(broker, { group, requireStable: false }, context),
+  const { requireStable } = request;
+  const groups = await Promise.all(
+    offsetFetchGroupsOf(request, version).map((group) => fetchLocally(broker, { group, requireStable }, context)),
   );
-  return offsetFetchResponseOf(await Promise.all(groups), version);
+  // A consumer without a group membership resumes from these offsets. Mirrors do not set this flag.
+  if (requireStable) await advanceImpliedOffsets(broker, groups);
+  return { ...offsetFetchResponseOf(groups, version), isStable: requireStable };
 }
 
 /** Fetches a group's offsets. Unauthorized topics are omitted, or get an error if the client requested them by name. */
@@ -143,7 +147,18 @@ async function fetchAllowed(
   return { ...response, topics: [...response.topics, ...unauthorizedTopics([...hidden], ErrorCode.TOPIC_AUTHORIZATION_FAILED)] };
 }
 
-function fetchGroup(broker: BrokerServices, requested: OffsetFetchOfGroup, context: Requester): Promise<GroupResponse> {
+async function fetchGroup(
+  broker: BrokerServices,
+  requested: OffsetFetchOfGroup,
+  context: RequestContext,
+): Promise<GroupResponse> {
+  const local = await fetchLocally(broker, requested, context);
+  if (local.errorCode !== ErrorCode.NOT_COORDINATOR) return local;
+  const forwarded = await maybeForwardOffsetFetch(broker, requested, context.connection);
+  return isError(forwarded) ? groupError(requested.group, forwarded, context.version) : forwarded;
+}
+
+function fetchLocally(broker: BrokerServices, requested: OffsetFetchOfGroup, context: Requester): Promise<GroupResponse> {
   const shard = broker.groups.shardOf(requested.group.groupId);
   if (isError(shard)) {
     const errorCode = shard === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : shard;

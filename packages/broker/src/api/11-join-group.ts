@@ -4,7 +4,7 @@
  * This handler only routes the request to the coordinator shard (`@jackdaw/coordinator`). A broker that does not lead the
  * group's partition returns NOT_COORDINATOR.
  */
-import { apis, isError, type ErrorCode, type JoinGroupResponseDraft } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError, type JoinGroupResponseDraft } from '@jackdaw/protocol';
 import { awaitGroupResponse, managedShardOf } from './shared/group-requests.ts';
 import { to } from '../core/security/access-guard.ts';
 import { defineHandler } from './dispatch/handler.ts';
@@ -19,12 +19,22 @@ export const joinGroupHandler = defineHandler({
   handle: (broker, request, context) => {
     const shard = managedShardOf(broker, request.groupId);
     if (isError(shard)) return joinGroupError(shard, { memberId: request.memberId, version: context.version });
+    const isLoading = !broker.groups.isLoaded(broker.groups.partitionOf(request.groupId) ?? -1);
+    if (isLoading && broker.workarounds.kafkajs.shouldHideLoading(context.connection, context.version)) {
+      return joinGroupError(ErrorCode.NOT_COORDINATOR, { memberId: request.memberId, version: context.version });
+    }
     const error = checkGroupGrowth(broker, context, { kind: 'join', request, clientId: context.clientId });
     if (error !== null) return joinGroupError(error.errorCode, { memberId: request.memberId, version: context.version });
     // Copy the metadata, because the group retains it and a view would keep the whole request buffer alive.
     const protocols = request.protocols.map(({ name, metadata }) => ({ name, metadata: new Uint8Array(metadata) }));
+    const shouldKeepGeneration = (): boolean =>
+      broker.workarounds.kafkajs.shouldKeepGeneration(context.connection, context.version);
     return awaitGroupResponse<JoinGroupResponseDraft>(context, (reply) => {
-      shard.joinGroup({ ...request, protocols }, growingContext(broker, context, request.groupId), reply);
+      shard.joinGroup(
+        { ...request, protocols },
+        { ...growingContext(broker, context, request.groupId), shouldKeepGeneration },
+        reply,
+      );
     });
   },
   errorResponse: (_request, { errorCode }, { version }) => joinGroupError(errorCode, { memberId: '', version }),

@@ -12,6 +12,7 @@ export const heartbeatHandler = defineHandler({
   api: apis.heartbeat,
   access: ({ requires }) => requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
   handle: (broker, request, context) => {
+    context.connection.isGroupMember = true;
     const shard = managedShardOf(broker, request.groupId);
     if (isError(shard)) return { errorCode: shard };
     return new Promise<HeartbeatResponseDraft>((resolve) => {

@@ -16,6 +16,7 @@ export const syncGroupHandler = defineHandler({
   api: apis.syncGroup,
   access: ({ requires }) => requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
   handle: (broker, request, context) => {
+    context.connection.isGroupMember = true;
     const isProtocolMissing = request.protocolType === null || request.protocolName === null;
     if (context.version >= protocolVersion && isProtocolMissing) return syncGroupError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     const shard = managedShardOf(broker, request.groupId);
@@ -27,8 +28,9 @@ export const syncGroupHandler = defineHandler({
       memberId,
       assignment: new Uint8Array(assignment),
     }));
+    const mayHaveKeptGeneration = broker.workarounds.kafkajs.mayHaveKeptGeneration(context.connection, context.version);
     return awaitGroupResponse<SyncGroupResponseDraft>(context, (reply) => {
-      shard.syncGroup({ ...request, assignments }, coordinatorContext(broker, context), reply);
+      shard.syncGroup({ ...request, assignments }, { ...coordinatorContext(broker, context), mayHaveKeptGeneration }, reply);
     });
   },
   errorResponse: (_request, { errorCode }) => syncGroupError(errorCode),

@@ -34,7 +34,7 @@ export const listGroupsHandler = defineHandler({
   access: ({ checkedByHandler }) => checkedByHandler(describeCluster, describeGroup),
   cost: { pool: 'listings' },
   handle: (broker, request, context) => {
-    broker.recentlyFenced.onListGroups(context.connection);
+    broker.workarounds.recentlyFenced.onListGroups(context.connection);
     let count = 0;
     for (const shard of broker.groups.shards()) count += shard.groupCount;
     return broker.groups.listings.run(context.connection.owner, count, () => listGroups(broker, request, context));

@@ -12,6 +12,7 @@ import {
   apis,
 } from '@jackdaw/protocol';
 import type { BrokerServices } from './dispatch/broker-services.ts';
+import { offsetsTopic } from '../core/groups/group-service.ts';
 import { defineHandler } from './dispatch/handler.ts';
 import { addsPartitionsToTransaction } from './shared/transaction-access.ts';
 import { fencedFor } from './shared/transaction-requests.ts';
@@ -68,6 +69,7 @@ function add(
   }
   const shard = broker.transactions.shardOf(transactionalId);
   if (isError(shard)) return partitions.map(() => shard);
+  if (partitions.some(({ topic }) => topic === offsetsTopic)) broker.workarounds.recentlyFenced.onOffsetsArrived(transactionalId);
   const request = { transactionalId, producerId, producerEpoch, partitions, isVerifyOnly, user };
   return new Promise((resolve) => shard.addPartitions(request, broker.transactions.now(), resolve));
 }

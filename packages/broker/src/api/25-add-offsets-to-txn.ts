@@ -29,7 +29,7 @@ export const addOffsetsToTxnHandler = defineHandler({
     const errors = await new Promise<readonly ErrorCode[]>((resolve) => {
       shard.addPartitions(request, broker.transactions.now(), resolve);
     });
-    if (errors[0] === ErrorCode.NONE) broker.recentlyFenced.onOffsetsAdded(connection);
+    if (errors[0] === ErrorCode.NONE) broker.workarounds.recentlyFenced.onOffsetsAdded(connection, transactionalId);
     return toResponse(fencedFor(errors[0] ?? ErrorCode.NONE, { version, firstVersion: firstVersionWithFenced }));
   },
   errorResponse: (_request, { errorCode }) => toResponse(errorCode),

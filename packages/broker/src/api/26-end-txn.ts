@@ -15,7 +15,7 @@ export const endTxnHandler = defineHandler({
   api: apis.endTxn,
   access: ({ requires }) => requires(to('WRITE', 'TRANSACTIONAL_ID'), ({ transactionalId }) => transactionalId),
   handle: (broker, { transactionalId, producerId, producerEpoch, committed: isCommit }, context) => {
-    broker.recentlyFenced.onEndTxn(context.connection);
+    broker.workarounds.recentlyFenced.onEndTxn(context.connection, transactionalId);
     const shard = broker.transactions.shardOf(transactionalId);
     if (isError(shard)) return failed(shard);
     const version = context.version >= firstVersionWithEpochBump ? 2 : 0;

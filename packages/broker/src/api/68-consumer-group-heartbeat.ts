@@ -34,6 +34,7 @@ export const consumerGroupHeartbeatHandler = defineHandler({
     ),
   handle: async (broker, request, context) => {
     const { access } = context;
+    context.connection.isGroupMember = true;
     if (!hasConsumerGroups(broker.image(), broker.config.view))
       return heartbeatError({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
     const hidden = request.subscribedTopicNames?.filter((topic) => !access.allows(describeTopic, topic)) ?? [];

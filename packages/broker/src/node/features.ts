@@ -49,6 +49,7 @@ export interface FeatureDependencies extends Pick<
   | 'traffic'
   | 'logManager'
   | 'whenApplied'
+  | 'workarounds'
 > {
   readonly environment: NodeEnvironment;
   readonly coordinators: Coordinators;
@@ -215,7 +216,7 @@ function createBackup(dependencies: FeatureDependencies): BackupService {
   );
 }
 
-function createTelemetry({ environment, image, patterns, connections }: FeatureDependencies): TelemetryService {
+function createTelemetry({ environment, image, patterns, connections, workarounds }: FeatureDependencies): TelemetryService {
   const { config, platform, log } = environment;
   return new TelemetryService({
     clock: platform.clock,
@@ -225,6 +226,7 @@ function createTelemetry({ environment, image, patterns, connections }: FeatureD
     image,
     patterns,
     connections,
+    workarounds: workarounds.switches,
     maxBytes: config.view.number('telemetry.max.bytes'),
     warn: (fields, message) => log.warnRateLimited(fields, message),
   });

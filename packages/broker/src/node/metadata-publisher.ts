@@ -74,7 +74,7 @@ export class MetadataPublisher {
     this.#publishConfigs(delta, image);
     for (const { journal } of this.#options.broker.logManager.directories) journal.allowLargeFiles(supportsLargeJournal(image));
     this.#publishDeletions(delta);
-    if (this.#isRegistered) this.#options.broker.recentlyFenced.onMetadata(delta);
+    if (this.#isRegistered) this.#options.broker.workarounds.onMetadata(delta);
     this.#options.broker.peers.onMetadata(delta);
     this.#checkRegistration(image);
     for (const change of delta.partitions()) this.#publishPartition(change);

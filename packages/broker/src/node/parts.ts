@@ -12,7 +12,10 @@ import { handlers } from '../api/dispatch/handlers.ts';
 import { peerServiceOf } from '../api/dispatch/peer-handlers.ts';
 import { ProducerIds } from '../api/shared/producer-ids.ts';
 import { registerFirstUsers } from '../api/shared/register-first-users.ts';
-import { RecentlyFencedBrokers } from '../api/shared/recently-fenced-brokers.ts';
+import { heldWhileLoading } from '../api/dispatch/held-handler.ts';
+import { LostPeers } from '../core/peers/lost-peers.ts';
+import { ClientWorkarounds } from '../core/workarounds/client-workarounds.ts';
+import { WorkaroundSwitches } from '../core/workarounds/switches.ts';
 import { TopicCreation } from '../api/shared/topic-creation.ts';
 import type { BrokerServices } from '../api/dispatch/broker-services.ts';
 import { AppendQueues } from '../core/append/append-work.ts';
@@ -98,6 +101,7 @@ export class NodeParts {
   /** Null for a node without the controller role. */
   readonly ownVote: VoterMembership | null;
   readonly #directoryFailures: DirectoryFailures;
+  readonly #lostPeers: LostPeers;
   #startupTopics: Promise<void> | null = null;
 
   constructor(environment: NodeEnvironment, storage: NodeStorage) {
@@ -108,6 +112,7 @@ export class NodeParts {
     this.ports = new Ports(environment);
     this.controller = this.#newControllerClient();
     this.peers = this.#newPeerClient();
+    this.#lostPeers = new LostPeers(environment.platform.clock, () => this.core.metadata.image);
     this.contact = this.#newPeerContact();
     this.replica = this.#newReplicaCore();
     this.outcomes = this.#newOutcomes();
@@ -135,7 +140,7 @@ export class NodeParts {
     this.metrics = this.#newMetrics();
     this.dispatcher = new Dispatcher(
       this.services,
-      handlers.map(audited),
+      handlers.map(audited).map(heldWhileLoading),
       requestObserver(environment.log, environment.requests, this.metrics, this.outcomes),
     );
     this.console = this.#newConsole();
@@ -260,6 +265,7 @@ export class NodeParts {
     const { core, logManager, controller, peers } = this;
     const { config, platform, log, traffic, requests } = this.environment;
     return new ReplicaCore({
+      onLeaderLost: (leaderId) => this.#lostPeers.onStreamEnd(leaderId),
       config,
       platform,
       limits: this.environment.limits,
@@ -341,7 +347,9 @@ export class NodeParts {
       controllerAs,
     );
     const appendQueues = new AppendQueues(platform);
+    const workarounds = this.#newWorkarounds();
     const features = createFeatures({
+      workarounds,
       environment,
       coordinators,
       image,
@@ -428,7 +436,8 @@ export class NodeParts {
         largeBatches: appendQueues.largeBatches,
         maxRecordBytes: () => topicConfigs.decompressionCeilingBytes,
       }),
-      recentlyFenced: this.#newRecentlyFenced(),
+      workarounds,
+      lostPeers: this.#lostPeers,
       producerIds,
       topicCreation,
       ...security,
@@ -436,9 +445,12 @@ export class NodeParts {
     };
   }
 
-  #newRecentlyFenced(): RecentlyFencedBrokers {
+  #newWorkarounds(): ClientWorkarounds {
     const { config, platform, timers } = this.environment;
-    return new RecentlyFencedBrokers({
+    return new ClientWorkarounds({
+      switches: new WorkaroundSwitches(() => config.view.list('jackdaw.disabled.client.workarounds')),
+      image: () => this.core.metadata.image,
+      lostPeers: this.#lostPeers,
       nodeId: config.nodeId,
       clock: platform.clock,
       timers,

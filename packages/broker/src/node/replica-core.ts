@@ -31,6 +31,8 @@ import type { Platform } from '../runtime/platform/platform.ts';
 import type { BrokerLog } from '../web/observability/broker-log.ts';
 
 export interface ReplicaCoreOptions {
+  /** Called when the replication stream from a leader ends. */
+  readonly onLeaderLost: (leaderId: number) => void;
   readonly config: BrokerConfig;
   readonly platform: Platform;
   readonly limits: Limits;
@@ -207,8 +209,10 @@ export class ReplicaCore {
         mayTruncate: (partition, plan) => this.#mayTruncate(partition, plan),
         onWrongStart: (partition, leaderStartOffset) => this.replicas.onWrongStart(partition, leaderStartOffset),
         onFailure: (partition, error) => log.onFollowFailure(partition, error),
-        onStreamEnd: (leaderId, reason) =>
-          log.warnRateLimited({ leaderId, reason }, `replication stream to broker ${leaderId} ended`),
+        onStreamEnd: (leaderId, reason) => {
+          this.#options.onLeaderLost(leaderId);
+          log.warnRateLimited({ leaderId, reason }, `replication stream to broker ${leaderId} ended`);
+        },
       },
     });
   }

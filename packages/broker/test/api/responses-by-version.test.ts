@@ -38,7 +38,7 @@ async function partitionFor(version: number) {
     controllerId: () => 1,
     clock: new ManualClock(),
     scheduler: { defer: setImmediate },
-    recentlyFenced: { listedFor: () => [] },
+    workarounds: { recentlyFenced: { listedFor: () => [] }, kafkajs: { maybeDelayMetadata: () => null } },
   };
   const broker = parts as unknown as BrokerServices;
   const request = { topics: [{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }], allowAutoTopicCreation: false };

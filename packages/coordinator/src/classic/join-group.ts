@@ -223,6 +223,10 @@ function joinAsKnownMember(state: ShardState, group: ClassicGroup, call: JoinCal
     call.reply(currentGeneration(group, memberId, { withMembers: true }));
   } else if (group.state === 'Stable' && isUnchanged && !group.isLeader(memberId)) {
     call.reply(currentGeneration(group, memberId, { withMembers: false }));
+  } else if (group.state === 'Stable' && isUnchanged && call.context.shouldKeepGeneration?.() === true) {
+    // The leader computes the assignment again, and its SyncGroup starts a rebalance if the result is different.
+    restartSession(member);
+    call.reply(currentGeneration(group, memberId, { withMembers: true }));
   } else {
     sometimes('groups: known member joins again');
     // A leader that rejoins a stable group triggers a rebalance, for example because its topics have changed.

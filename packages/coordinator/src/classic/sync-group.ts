@@ -14,7 +14,7 @@ import { groupMetadataRecord } from '../records.ts';
 import { syncGroupError } from '../responses.ts';
 import { type Call, classicGroup, type ShardState } from '../shard-state.ts';
 import type { ClassicGroup } from './group.ts';
-import { type ClassicMember, emptyBytes, restartSession } from './member.ts';
+import { type ClassicMember, emptyBytes, isSameBytes, restartSession } from './member.ts';
 import { onSynced, prepareRebalance, propagateError } from './rebalance.ts';
 
 export type SyncCall = Call<SyncGroupRequest, SyncGroupResponse>;
@@ -54,6 +54,9 @@ export function syncGroup(state: ShardState, call: SyncCall): void {
     group.parkSync(member, reply);
     onSynced(group, member.memberId);
     if (group.isLeader(member.memberId)) writeAssignments(state, group, request);
+  } else if (context.mayHaveKeptGeneration === true && changesAssignment(group, request)) {
+    prepareRebalance(state, group, `leader ${member.memberId} computed a new assignment`);
+    reply(syncGroupError(ErrorCode.REBALANCE_IN_PROGRESS));
   } else {
     sometimes('groups: assignment given in a stable group');
     onSynced(group, member.memberId);
@@ -80,6 +83,14 @@ function validateSync(group: ClassicGroup, request: SyncGroupRequest): ErrorCode
 function memberAssignments(group: ClassicGroup, request: SyncGroupRequest): Map<string, Uint8Array> {
   const given = new Map(request.assignments.map(({ memberId, assignment }) => [memberId, assignment]));
   return new Map(Array.from(group.members.keys(), (memberId) => [memberId, given.get(memberId) ?? emptyBytes]));
+}
+
+function changesAssignment(group: ClassicGroup, request: SyncGroupRequest): boolean {
+  if (!group.isLeader(request.memberId) || request.assignments.length === 0) return false;
+  const submitted = memberAssignments(group, request);
+  return [...group.members.values()].some(
+    ({ memberId, assignment }) => !isSameBytes(assignment, submitted.get(memberId) ?? emptyBytes),
+  );
 }
 
 function writeAssignments(state: ShardState, group: ClassicGroup, request: SyncGroupRequest): void {

@@ -192,7 +192,14 @@ function distinctTopics(topics: readonly RequestedTopic[]): RequestedTopic[] {
 
 /** Builds the response for any version from the per-group results, in request order. */
 export function offsetFetchResponseOf(groups: readonly OffsetFetchResponseGroup[], apiVersion: number): OffsetFetchResponse {
-  if (apiVersion >= manyGroupsVersion) return { throttleTimeMs: 0, topics: [], errorCode: ErrorCode.NONE, groups: [...groups] };
+  if (apiVersion >= manyGroupsVersion)
+    return { throttleTimeMs: 0, topics: [], errorCode: ErrorCode.NONE, groups: [...groups], isStable: false };
   const first = groups[0];
-  return { throttleTimeMs: 0, topics: first?.topics ?? [], errorCode: first?.errorCode ?? ErrorCode.NONE, groups: [] };
+  return {
+    throttleTimeMs: 0,
+    topics: first?.topics ?? [],
+    errorCode: first?.errorCode ?? ErrorCode.NONE,
+    groups: [],
+    isStable: false,
+  };
 }

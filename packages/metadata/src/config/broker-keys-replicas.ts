@@ -3,6 +3,7 @@
  */
 
 import { readKeyTable } from './key-table.ts';
+import { workaroundNames } from './workaround-names.ts';
 
 /** In Kafka, these configs can only be set dynamically. */
 const throttles = `
@@ -20,9 +21,11 @@ replica.selector.class string null - ro medium
   whose broker.rack matches its client.rack. If unset, consumers fetch from the leader.
 jackdaw.fenced.broker.listing.ms long 60000 >=0 cluster low
   How long Metadata responses to librdkafka clients still list a broker after it has stopped. This avoids a hang in librdkafka's
-  transactional producer when a broker restarts (docs/start/clients.md). Other clients, and the .NET client, see only live
-  brokers. 0 turns it off.
-`;
+  transactional producer when a broker restarts (docs/start/clients.md). @platformatic/kafka sees it for at most 20 seconds.
+  Other clients, and the .NET client, see only live brokers. 0 turns it off.
+jackdaw.disabled.client.workarounds list '' [${workaroundNames.join(',')}] cluster low
+  The workarounds for bugs in client libraries that the broker must not use. docs/reference/client-workarounds.md describes them.
+` as const;
 
 const sidelining = `
 jackdaw.sideline.enable boolean true - cluster high

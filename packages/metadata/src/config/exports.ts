@@ -74,3 +74,4 @@ export {
 export { protectedKey } from './protection-keys.ts';
 export { brokerRetentionKeys, retentionOf, topicRetentionKeys, withChanges, type Retention } from './retention.ts';
 export { discoveryKeys, reliesOnZooKeeper, zooKeeperWarning } from './zookeeper.ts';
+export { workaroundNames, type WorkaroundName } from './workaround-names.ts';

@@ -16,6 +16,8 @@ import {
   int64,
   message,
   nullable,
+  ownTag,
+  tagged,
   since,
   string,
   until,
@@ -93,6 +95,8 @@ export const offsetFetchResponse = message(
         errorCode: withDefault(int16, 0),
       }),
     ),
+    /** A Jackdaw extension between brokers: the coordinator has applied the request's `requireStable`. */
+    isStable: tagged(ownTag, since(10, boolean, false)),
   },
 );
 export type OffsetFetchResponse = Body<typeof offsetFetchResponse>;

@@ -145,6 +145,10 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     return this.#shards.get(partition)?.shard;
   }
 
+  isLoaded(partition: number): boolean {
+    return this.#shards.get(partition)?.isLoaded === true;
+  }
+
   /** Returns the partition's producer state, or null unless this broker leads it. */
   producersAt(partition: number): ProducerState | null {
     return this.#shards.get(partition)?.replica.producers ?? null;

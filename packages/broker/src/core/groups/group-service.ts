@@ -87,6 +87,11 @@ export class GroupService implements Coordinator {
     return topic === null ? null : partitionFor(groupId, topic.partitions.size);
   }
 
+  /** Whether this broker serves the groups of a `__consumer_offsets` partition. */
+  isLoaded(partition: number): boolean {
+    return this.#runtime.isLoaded(partition);
+  }
+
   /** Returns the producer state of the group's partition, or null unless this broker leads it. */
   producersOf(groupId: string): ProducerState | null {
     const partition = this.partitionOf(groupId);

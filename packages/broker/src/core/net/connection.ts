@@ -122,6 +122,10 @@ export class Connection {
   readonly localAddress: string;
   /** Name and version of the client's software, from ApiVersions v3+ (KIP-511). */
   clientSoftware = 'unknown';
+  /** The version of the client's ApiVersions request, or null if it has sent none on this connection. */
+  apiVersionsVersion: number | null = null;
+  /** Whether the client has used this connection as a member of a consumer group. */
+  isGroupMember = false;
   /** The client id of the last request, shortened if it is long. */
   clientId = '';
   requestCount = 0;

@@ -15,6 +15,8 @@ import {
   type MetadataImage,
 } from '@jackdaw/metadata';
 import { crc32c } from '@jackdaw/protocol';
+import { abortsWithoutMatchingMetrics } from '../../core/workarounds/recognition.ts';
+import type { WorkaroundSwitches } from '../../core/workarounds/switches.ts';
 
 export const maxSubscriptions = limitTable.telemetrySubscriptions.value;
 /** The limit on the expanded size of all regular expressions in one subscription. */
@@ -76,9 +78,11 @@ export class Subscriptions {
     }
   }
 
-  *resolve(client: ClientAttributes): Generator<void, ClientSubscription> {
+  *resolve(client: ClientAttributes, workarounds: WorkaroundSwitches): Generator<void, ClientSubscription> {
     yield* this.compile();
-    const isExcluded = abortsWithoutMatchingMetrics(client);
+    const isExcluded =
+      abortsWithoutMatchingMetrics(client.client_software_name, client.client_software_version) &&
+      workarounds.tryAct('librdkafka-telemetry');
     const metrics = new Set<string>();
     const checksums: number[] = [];
     let intervalMs: number | null = null;
@@ -136,18 +140,4 @@ function* matches(patterns: Patterns, client: ClientAttributes): Generator<void,
     if (!isMatch) return false;
   }
   return true;
-}
-
-/**
- * Whether the client uses librdkafka 2.5.0, which aborts the application if a subscription matches none of its metrics
- * (librdkafka#4826, fixed in 2.5.3). Most wrappers append librdkafka's version to their own. The others share the library's
- * version number, except that the .NET client released 2.5.1 and 2.5.2 on top of 2.5.0.
- */
-function abortsWithoutMatchingMetrics({
-  client_software_name: name,
-  client_software_version: version,
-}: ClientAttributes): boolean {
-  if (name === null || version === null) return false;
-  const library = version.split(/rdkafka-/i)[1] ?? (/rdkafka|^confluent-kafka/i.test(name) ? version : '');
-  return /^v?2\.5\.[0-2](?!\d)/.test(library);
 }

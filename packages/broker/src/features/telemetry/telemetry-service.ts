@@ -30,11 +30,13 @@ import { addressOf, softwareOf } from './client-identity.ts';
 import type { Push } from './decode-push.ts';
 import { InstanceTable, type InstanceEntry } from './instance-table.ts';
 import { PushDecoder } from './push-decoder.ts';
+import type { WorkaroundSwitches } from '../../core/workarounds/switches.ts';
 import { Subscriptions, type ClientSubscription } from './subscriptions.ts';
 import { telemetryMemoryOf } from './telemetry-memory.ts';
 import { telemetryMetrics } from './telemetry-metrics.ts';
 
 export interface TelemetryBroker {
+  readonly workarounds: WorkaroundSwitches;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly limits: Limits;
@@ -182,14 +184,17 @@ export class TelemetryService implements BrokerFeature {
   ): Promise<{ entry: InstanceEntry; subscription: ClientSubscription } | null> {
     const version = this.#subscriptionsVersion;
     const { softwareName, softwareVersion } = softwareOf(connection);
-    const steps = this.#current.resolve({
-      client_instance_id: instanceId,
-      client_id: clientId,
-      client_software_name: softwareName,
-      client_software_version: softwareVersion,
-      client_source_address: addressOf(connection),
-      client_source_port: connection.remotePort === null ? null : String(connection.remotePort),
-    });
+    const steps = this.#current.resolve(
+      {
+        client_instance_id: instanceId,
+        client_id: clientId,
+        client_software_name: softwareName,
+        client_software_version: softwareVersion,
+        client_source_address: addressOf(connection),
+        client_source_port: connection.remotePort === null ? null : String(connection.remotePort),
+      },
+      this.#broker.workarounds,
+    );
     const matched = await this.#broker.patterns().run(steps, { owner: connection.owner, isCancelled: () => connection.isClosed });
     if (matched.kind === 'cancelled') return null;
     const entry = matched.kind === 'done' ? this.instances.findOrAdd(connection, instanceId) : null;

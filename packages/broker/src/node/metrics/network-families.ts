@@ -33,6 +33,9 @@ export function networkFamilies({ services, dispatcher, listeners, certificates,
     gauge('jackdaw_waiting_requests_age_seconds', 'Age of the oldest waiting request, in seconds', () =>
       dispatcher().waitingRequests.map(({ request, ageMs }) => ({ labels: { request }, value: ageMs / 1_000 })),
     ),
+    counter('jackdaw_client_workarounds_total', 'Times that a workaround for a client library has acted', () =>
+      Array.from(services.workarounds.switches.counts, ([workaround, value]) => ({ labels: { workaround }, value })),
+    ),
     gauge(
       `${socket}connection_count`,
       'Open connections',

@@ -7,6 +7,7 @@ import type { Connection } from '../../../src/core/net/connection.ts';
 import { userPrincipal } from '../../../src/core/security/principal.ts';
 import type { DecodedPush } from '../../../src/features/telemetry/decode-push.ts';
 import { InstanceTable, type InstanceEntry } from '../../../src/features/telemetry/instance-table.ts';
+import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
 import { Subscriptions } from '../../../src/features/telemetry/subscriptions.ts';
 import { telemetryMemoryOf } from '../../../src/features/telemetry/telemetry-memory.ts';
 
@@ -106,14 +107,17 @@ test('a stored subscription that is invalid has no effect, and is reported', () 
     ] as const;
   const configs = new Map([subscription('broken', 'client_id=(?!a)'), subscription('valid', '')]);
   const subscriptions = new Subscriptions({ configs } as Partial<MetadataImage> as MetadataImage);
-  const steps = subscriptions.resolve({
-    client_instance_id: 'one',
-    client_id: 'app',
-    client_software_name: null,
-    client_software_version: null,
-    client_source_address: null,
-    client_source_port: null,
-  });
+  const steps = subscriptions.resolve(
+    {
+      client_instance_id: 'one',
+      client_id: 'app',
+      client_software_name: null,
+      client_software_version: null,
+      client_source_address: null,
+      client_source_port: null,
+    },
+    new WorkaroundSwitches(() => []),
+  );
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   assert.deepEqual(step.value.metrics, ['valid']);

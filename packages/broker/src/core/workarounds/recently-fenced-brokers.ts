@@ -1,5 +1,5 @@
 /**
- * Helps clients built on librdkafka to move on from a fenced broker. Other clients are simply not told about it.
+ * Helps clients built on librdkafka, and @platformatic/kafka, to move on from a fenced broker. Others never see it.
  *
  * A broker that has stopped stays in the broker list of Metadata responses for a while. librdkafka ends its thread for a broker
  * that disappears from that list, and if it is a cached group coordinator, `send_offsets_to_transaction` hangs (librdkafka#5511).
@@ -9,6 +9,9 @@
  * The .NET client is the exception. Listing groups yields an error for each listed broker that is down, and Confluent.Kafka frees
  * that error twice, which kills the process. It never sees a fenced broker, and `onOffsetsAdded` ends its hangs instead.
  *
+ * @platformatic/kafka forgets its coordinator only after a failed connection. If that broker has disappeared from the list by its
+ * next heartbeat, it never heartbeats or commits again. So it sees stopped brokers too.
+ *
  * A silent broker needs the opposite. Its connections stay open, so librdkafka waits a minute for its requests unless the broker
  * disappears from the list. The client also has no reason to fetch that list, so each of its connections to this broker gets
  * NOT_LEADER_OR_FOLLOWER once. Merely disconnecting is not enough: that causes a single Metadata request, which may go to the
@@ -16,14 +19,18 @@
  */
 import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
 import type { MetadataDelta } from '@jackdaw/metadata';
-import type { Connection } from '../../core/net/connection.ts';
+import { ApiKey } from '@jackdaw/protocol';
+import type { Connection } from '../net/connection.ts';
+import { isDotnet, isLibrdkafka, isPlatformatic, type ClientTraits } from './recognition.ts';
+import type { WorkaroundSwitches } from './switches.ts';
 
-export type ClientConnection = Pick<Connection, 'clientSoftware' | 'closeGracefully' | 'addCloseListener'>;
+export type ClientConnection = ClientTraits & Pick<Connection, 'closeGracefully' | 'addCloseListener'>;
 
 export interface RecentlyFencedOptions {
   readonly nodeId: NodeId;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly switches: WorkaroundSwitches;
   /** `jackdaw.fenced.broker.listing.ms` */
   readonly listingMs: () => number;
   /** Returns the connections that may be prompted to refresh their metadata. */
@@ -37,14 +44,13 @@ interface Fencing {
   isSilent: boolean;
 }
 
-/** Matches the software name or version (KIP-511) of librdkafka and of the clients that wrap it. */
-const librdkafkaPattern = /rdkafka|^confluent-kafka/i;
-const dotnetPattern = /^confluent-kafka-dotnet /i;
 const pingTimeoutMs = 250;
 /** librdkafka sends one Produce request per partition. Those that arrive within this time are rejected together. */
 const produceBurstMs = 20;
 /** A producer that has not ended its transaction this long after AddOffsetsToTxn is presumed to hang. */
 const hangingProducerMs = 3_000;
+/** Several heartbeat intervals. It is short because the admin client fails on a listed broker that is down. */
+const platformaticListingMs = 20_000;
 /** How long librdkafka keeps an unused coordinator in its cache by default. */
 const coordinatorCacheMs = 15 * 60_000;
 
@@ -56,6 +62,8 @@ export class RecentlyFencedBrokers {
   readonly #closingConnections = new WeakSet<ClientConnection>();
   /** For each producer that has added offsets to its open transaction, the timer that checks it for a hang. */
   readonly #hangTimers = new WeakMap<ClientConnection, Timer>();
+  /** By transactional id, the timers that check for a hang after a restart. Each is removed when it fires. */
+  readonly #restartTimers = new Map<string, Timer>();
   /** The open connections on which a .NET client has listed groups. */
   readonly #listingConnections = new Set<ClientConnection>();
   #lastSilenceMs = -Infinity;
@@ -67,10 +75,7 @@ export class RecentlyFencedBrokers {
     this.#lastFencingMs = options.clock.monotonicMs();
   }
 
-  /**
-   * Records when brokers become fenced. Must not be called for the old metadata that a broker replays at startup, because those
-   * fencings would be taken for recent ones.
-   */
+  /** Records when brokers become fenced. */
   onMetadata({ changedBrokers }: Pick<MetadataDelta, 'changedBrokers'>): void {
     for (const { brokerId, before, after } of changedBrokers.values()) {
       if ((before?.fenced ?? true) !== (after?.fenced ?? true)) this.#closeListingConnections();
@@ -90,17 +95,28 @@ export class RecentlyFencedBrokers {
   }
 
   /** Returns the fenced brokers to list in a Metadata response. From now on, the connection's client counts as up to date. */
-  listedFor(connection: ClientConnection): NodeId[] {
-    if (this.#fencings.size === 0 || !isLibrdkafka(connection)) return [];
+  listedFor(connection: ClientConnection, version: number): NodeId[] {
+    if (this.#fencings.size === 0) return [];
+    const { listingMs, switches } = this.#options;
+    if (isPlatformatic(connection, ApiKey.Metadata, version)) {
+      const stopped = this.#stoppedWithin(Math.min(listingMs(), platformaticListingMs));
+      return stopped.length > 0 && switches.tryAct('platformatic-listing') ? stopped : [];
+    }
+    if (!isLibrdkafka(connection)) return [];
     this.#staleConnections?.delete(connection);
     if (isDotnet(connection)) return [];
-    const cutoffMs = this.#options.clock.monotonicMs() - this.#options.listingMs();
+    const stopped = this.#stoppedWithin(listingMs());
+    return stopped.length > 0 && switches.tryAct('librdkafka-listing') ? stopped : [];
+  }
+
+  #stoppedWithin(durationMs: number): NodeId[] {
+    const cutoffMs = this.#options.clock.monotonicMs() - durationMs;
     return [...this.#fencings].filter(([, { atMs, isSilent }]) => atMs > cutoffMs && !isSilent).map(([brokerId]) => brokerId);
   }
 
   /** Whether a Fetch request must fail with NOT_LEADER_OR_FOLLOWER. True at most once per connection and silent broker. */
   shouldRejectFetch(connection: ClientConnection): boolean {
-    return this.#staleConnections?.delete(connection) === true;
+    return this.#staleConnections?.delete(connection) === true && this.#options.switches.tryAct('librdkafka-silence');
   }
 
   /**
@@ -110,7 +126,7 @@ export class RecentlyFencedBrokers {
    */
   maybeRejectProduce(connection: ClientConnection): Promise<void> | null {
     if (this.#closingConnections.has(connection)) return Promise.resolve();
-    if (this.#staleConnections?.delete(connection) !== true) return null;
+    if (this.#staleConnections?.delete(connection) !== true || !this.#options.switches.tryAct('librdkafka-silence')) return null;
     this.#closingConnections.add(connection);
     connection.closeGracefully('the client must refresh its metadata, because another broker is silent');
     return new Promise((resolve) => void this.#options.timers.setTimer(produceBurstMs, resolve));
@@ -120,20 +136,44 @@ export class RecentlyFencedBrokers {
    * Ends the hang of librdkafka#5511, which omitting a broker can cause. The producer hangs right after AddOffsetsToTxn,
    * until the state of any of its connections changes. A producer that was only slow just reconnects.
    */
-  onOffsetsAdded(connection: ClientConnection): void {
+  onOffsetsAdded(connection: ClientConnection, transactionalId: string): void {
     if (!isLibrdkafka(connection)) return;
-    const { clock, timers } = this.#options;
+    const { clock, timers, switches } = this.#options;
+    if (!isDotnet(connection)) this.#watchForHangAfterRestart(connection, transactionalId);
     const timer = timers.setTimer(hangingProducerMs, () => {
       const omittedMs = Math.max(this.#lastSilenceMs, isDotnet(connection) ? this.#lastFencingMs : -Infinity);
-      if (clock.monotonicMs() - omittedMs > coordinatorCacheMs) return;
+      if (clock.monotonicMs() - omittedMs > coordinatorCacheMs || !switches.tryAct('librdkafka-transactions')) return;
       connection.closeGracefully('the producer may be waiting for a group coordinator that was fenced');
     });
     this.#hangTimers.get(connection)?.cancel();
     this.#hangTimers.set(connection, timer);
   }
 
+  /**
+   * The same hang occurs when the producer has dropped all brokers because it took them to be down, as in a restart. Restarts
+   * are routine, so a producer is left alone as soon as its offsets arrive, however long its transaction then stays open.
+   */
+  #watchForHangAfterRestart(connection: ClientConnection, transactionalId: string): void {
+    const { clock, timers, switches } = this.#options;
+    this.onOffsetsArrived(transactionalId);
+    if (clock.monotonicMs() - this.#lastFencingMs > coordinatorCacheMs) return;
+    const timer = timers.setTimer(hangingProducerMs, () => {
+      this.#restartTimers.delete(transactionalId);
+      if (switches.tryAct('librdkafka-restart'))
+        connection.closeGracefully('the producer may be waiting for a broker that restarted');
+    });
+    this.#restartTimers.set(transactionalId, timer);
+  }
+
+  /** Called when a group coordinator verifies a transaction, which shows that the producer has reached it. */
+  onOffsetsArrived(transactionalId: string): void {
+    this.#restartTimers.get(transactionalId)?.cancel();
+    this.#restartTimers.delete(transactionalId);
+  }
+
   /** Only EndTxn shows that a producer does not hang. Its other threads still send requests, such as AddPartitionsToTxn. */
-  onEndTxn(connection: ClientConnection): void {
+  onEndTxn(connection: ClientConnection, transactionalId: string): void {
+    this.onOffsetsArrived(transactionalId);
     this.#hangTimers.get(connection)?.cancel();
   }
 
@@ -149,7 +189,10 @@ export class RecentlyFencedBrokers {
   }
 
   #closeListingConnections(): void {
-    for (const connection of this.#listingConnections) connection.closeGracefully('the client must refresh its list of brokers');
+    for (const connection of this.#listingConnections) {
+      if (!this.#options.switches.tryAct('dotnet-group-listing')) return;
+      connection.closeGracefully('the client must refresh its list of brokers');
+    }
     this.#listingConnections.clear();
   }
 
@@ -168,12 +211,4 @@ export class RecentlyFencedBrokers {
     this.#lastSilenceMs = clock.monotonicMs();
     this.#staleConnections = new WeakSet(connections().filter(isLibrdkafka));
   }
-}
-
-function isLibrdkafka({ clientSoftware }: ClientConnection): boolean {
-  return librdkafkaPattern.test(clientSoftware);
-}
-
-function isDotnet({ clientSoftware }: ClientConnection): boolean {
-  return dotnetPattern.test(clientSoftware);
 }

@@ -1,0 +1,145 @@
+/** Tests when kafkajs consumers are made to rejoin, and when their Metadata requests wait for a failover. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { MetadataDelta, MetadataImage } from '@jackdaw/metadata';
+import { ErrorCode } from '@jackdaw/protocol';
+import { joinGroupHandler } from '../../../src/api/11-join-group.ts';
+import type { BrokerServices } from '../../../src/api/dispatch/broker-services.ts';
+import type { RequestContext } from '../../../src/api/dispatch/handler.ts';
+import { LostPeers } from '../../../src/core/peers/lost-peers.ts';
+import { KafkajsFailover } from '../../../src/core/workarounds/kafkajs-failover.ts';
+import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
+
+const states = {
+  live: { fenced: false, inControlledShutdown: false, sideline: null },
+  stopping: { fenced: false, inControlledShutdown: true, sideline: null },
+  fenced: { fenced: true, inControlledShutdown: false, sideline: null },
+};
+
+const newConnection = (apiVersionsVersion: number | null = null) => ({ clientSoftware: 'unknown', apiVersionsVersion });
+
+function setUp(disabled: string[] = []) {
+  const time = { nowMs: 0 };
+  const clock = { monotonicMs: () => time.nowMs, wallMs: () => 0 };
+  const callbacks = new Set<() => void>();
+  const brokers = new Map([[2, states.live]]);
+  const image = (): MetadataImage => ({ brokers }) as unknown as MetadataImage;
+  const lostPeers = new LostPeers(clock, image);
+  const switches = new WorkaroundSwitches(() => disabled);
+  const setTimer = (_delayMs: number, callback: () => void) => {
+    callbacks.add(callback);
+    return { cancel: () => void callbacks.delete(callback) };
+  };
+  const kafkajs = new KafkajsFailover({ nodeId: 1, clock, timers: { setTimer }, image, lostPeers, switches });
+  const fireTimers = (): void => {
+    const due = [...callbacks];
+    callbacks.clear();
+    for (const callback of due) callback();
+  };
+  /** Puts broker 2 into a state. In the same change, it loses a partition of each of the topics. */
+  const change = (state: keyof typeof states, ...topicNames: string[]): void => {
+    brokers.set(2, states[state]);
+    const partitions = topicNames.map((topicName) => ({ topicName, before: { leader: 2 }, after: { leader: 3 } }));
+    kafkajs.onMetadata({ partitions: () => partitions } as unknown as MetadataDelta);
+    fireTimers();
+  };
+  const connection = newConnection();
+  const isRejected = (): boolean => kafkajs.shouldRejectFetch(connection, 11);
+  assert.equal(isRejected(), false);
+  return { time, kafkajs, lostPeers, switches, change, connection, isRejected, fireTimers };
+}
+
+test('after a coordinator is fenced, one fetch of each kafkajs connection is rejected', () => {
+  const { time, kafkajs, switches, change, isRejected } = setUp();
+  change('fenced', '__consumer_offsets');
+  assert.equal(kafkajs.shouldRejectFetch(newConnection(), 11), true);
+  time.nowMs = 60_000;
+  assert.equal(kafkajs.shouldRejectFetch(newConnection(), 11), false);
+  assert.deepEqual([isRejected(), isRejected()], [true, false]);
+  assert.equal(switches.counts.get('kafkajs-rejoin'), 2);
+});
+
+test('a client that sends ApiVersions on its fetch connection, or another version of Fetch, is not taken for kafkajs', () => {
+  const { kafkajs, change } = setUp();
+  change('fenced', '__consumer_offsets');
+  for (const version of [0, 2, 3]) assert.equal(kafkajs.shouldRejectFetch(newConnection(version), 11), false);
+  for (const version of [10, 12]) assert.equal(kafkajs.shouldRejectFetch(newConnection(), version), false);
+});
+
+test('a clean stop prompts once, when the broker is fenced, and a move between live brokers does not', () => {
+  const { change, isRejected } = setUp();
+  change('live', '__consumer_offsets');
+  change('stopping', '__consumer_offsets');
+  change('stopping', '__consumer_offsets');
+  assert.equal(isRejected(), false);
+  change('fenced');
+  assert.deepEqual([isRejected(), isRejected()], [true, false]);
+});
+
+test('a flapping broker causes one rejoin', () => {
+  const { change, isRejected } = setUp();
+  change('fenced', '__consumer_offsets');
+  assert.equal(isRejected(), true);
+  for (let flap = 0; flap < 10; flap++) {
+    change('live');
+    change('fenced', 'orders');
+    assert.equal(isRejected(), false);
+  }
+});
+
+test('a waiting kafkajs fetch is woken up by the prompt', async () => {
+  const { kafkajs, change, connection } = setUp();
+  let wakeUp = (): void => undefined;
+  const wait = kafkajs.whileFetchWaits(connection, new Promise((resolve) => (wakeUp = resolve)), () => wakeUp());
+  change('fenced', '__consumer_offsets');
+  assert.equal(await Promise.race([wait.then(() => 'woken'), nextTurn('waiting')]), 'woken');
+});
+
+test("a kafkajs leader's rejoin keeps the generation only shortly after a failover", () => {
+  const { time, kafkajs, change } = setUp();
+  const keeps = (): boolean[] => [null, 2, 3].map((version) => kafkajs.shouldKeepGeneration(newConnection(version), 5));
+  assert.deepEqual(keeps(), [false, false, false]);
+  change('fenced', '__consumer_offsets');
+  assert.deepEqual(keeps(), [true, true, false]);
+  time.nowMs = 61_000;
+  assert.deepEqual(keeps(), [false, false, false]);
+  assert.equal(kafkajs.mayHaveKeptGeneration(newConnection(), 3), true);
+});
+
+test("kafkajs's Metadata request waits until a lost broker is fenced, but not for one that stays unreachable", async () => {
+  const { time, kafkajs, lostPeers, change } = setUp();
+  assert.equal(kafkajs.maybeDelayMetadata(newConnection(), 6), null);
+  lostPeers.onStreamEnd(2);
+  assert.equal(kafkajs.maybeDelayMetadata(newConnection(3), 6), null);
+  const delay = kafkajs.maybeDelayMetadata(newConnection(), 6)?.then(() => 'ended');
+  assert.equal(await Promise.race([delay, nextTurn('waiting')]), 'waiting');
+  change('fenced');
+  assert.equal(await Promise.race([delay, nextTurn('waiting')]), 'ended');
+  change('live');
+  time.nowMs = 2_000;
+  lostPeers.onStreamEnd(2);
+  assert.equal(kafkajs.maybeDelayMetadata(newConnection(), 6), null);
+});
+
+test("kafkajs's JoinGroup gets NOT_COORDINATOR from a coordinator that is still loading", () => {
+  const groups = { shardOf: () => ({}), partitionOf: () => 0, isLoaded: () => false };
+  const broker = { groups, workarounds: { kafkajs: setUp().kafkajs } } as unknown as BrokerServices;
+  const context = { version: 5, connection: newConnection() } as RequestContext;
+  const response = joinGroupHandler.handle(broker, { groupId: 'billing', memberId: '' }, context) as { errorCode: number };
+  assert.equal(response.errorCode, ErrorCode.NOT_COORDINATOR);
+  assert.equal(setUp().kafkajs.shouldHideLoading(newConnection(3), 5), false);
+});
+
+test('a disabled workaround neither acts nor counts', () => {
+  const { kafkajs, lostPeers, switches, change, isRejected } = setUp([
+    'kafkajs-rejoin',
+    'kafkajs-generation',
+    'kafkajs-metadata',
+  ]);
+  lostPeers.onStreamEnd(2);
+  assert.equal(kafkajs.maybeDelayMetadata(newConnection(), 6), null);
+  change('fenced', '__consumer_offsets');
+  assert.deepEqual([isRejected(), kafkajs.shouldKeepGeneration(newConnection(), 5)], [false, false]);
+  assert.deepEqual(new Set(switches.counts.values()), new Set([0]));
+});

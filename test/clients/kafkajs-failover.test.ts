@@ -1,0 +1,42 @@
+/** Tests that a kafkajs application with default settings keeps running when its group's coordinator is killed. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { startCluster } from '@jackdaw/testing';
+import kafkajs from 'kafkajs';
+
+const offsetsTopic = '__consumer_offsets';
+
+test('a kafkajs consumer finds its new coordinator without a crash or a rebalance', async (context) => {
+  const config = { 'offsets.topic.num.partitions': '1', 'group.initial.rebalance.delay.ms': '0' };
+  const cluster = await startCluster({ brokers: 3, topics: { orders: { partitions: 3 } }, config });
+  const kafka = new kafkajs.Kafka({ brokers: cluster.bootstrapServers.split(','), logLevel: kafkajs.logLevel.NOTHING });
+  const consumer = kafka.consumer({ groupId: 'billing' });
+  context.after(async () => {
+    // Disconnecting waits for the fetches in flight, so give them a record.
+    await Promise.all([consumer.disconnect(), sendToEachPartition('last')]);
+    await cluster.stop();
+  });
+  const sendToEachPartition = (value: string): Promise<void> =>
+    cluster.produce(
+      'orders',
+      [0, 1, 2].map((partition) => ({ partition, value: `${value}-${partition}` })),
+    );
+  const received = new Set<string>();
+  const generations = new Set<number>();
+  const crashes: string[] = [];
+  consumer.on(consumer.events.CRASH, ({ payload }) => crashes.push(payload.error.message));
+  consumer.on(consumer.events.COMMIT_OFFSETS, ({ payload }) => generations.add(payload.groupGenerationId));
+  await consumer.subscribe({ topics: ['orders'], fromBeginning: true });
+  await consumer.run({ eachMessage: ({ message }) => Promise.resolve(void received.add(String(message.value))) });
+  await sendToEachPartition('before');
+  await cluster.waitForGroup('billing', 'orders');
+
+  await cluster.waitForIsr(offsetsTopic, 3);
+  await cluster.broker(await cluster.waitForLeader(offsetsTopic, 0)).kill();
+  await sendToEachPartition('after');
+  await cluster.waitForGroup('billing', 'orders');
+  assert.deepEqual(
+    { crashes, received: received.size, generations: generations.size },
+    { crashes: [], received: 6, generations: 1 },
+  );
+});
