@@ -214,6 +214,7 @@ step "all clients: kafkajs and Platformatic" 15 program $matrix --only kafkajs,p
 step "all clients: librdkafka in Node.js" 40 program $matrix --only node-rdkafka,confluent-javascript
 step "all clients: Go" 20 program $matrix --only franz-go,sarama,kafka-go
 step "all clients: Rust" 20 program $matrix --only rdkafka
+step "all clients: applications in a failover" 40 program dist/test/clients/failover/main.js
 step "all clients: Connect and MirrorMaker" 20 program $matrix --only connect,mirror-maker
 step "all clients: Streams and Spring" 15 program $matrix --only streams,spring
 step "all clients: Spark and Flink" 20 program $matrix --only spark,flink

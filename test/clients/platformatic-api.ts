@@ -68,13 +68,13 @@ interface ConsumerOptions {
   readonly groupInstanceId?: string;
   readonly deserializers: unknown;
   readonly autocreateTopics?: boolean;
-  readonly maxWaitTime: number;
-  readonly heartbeatInterval: number;
+  readonly maxWaitTime?: number;
+  readonly heartbeatInterval?: number;
 }
 
 interface ConsumeOptions {
   readonly topics: readonly string[];
-  readonly mode: string;
+  readonly mode?: string;
   readonly fallbackMode?: 'earliest';
   readonly autocommit?: boolean;
   readonly maxBytes?: number;

@@ -39,7 +39,7 @@ const javaKinds = {
 };
 
 /** Installs the client as the matrix does, and replaces the matrix's driver with a file beside it. */
-const withDriver =
+export const withDriver =
   (name: string): Library['install'] =>
   async (client, version) => {
     const command = await client.install(version);
@@ -48,7 +48,7 @@ const withDriver =
     return { ...command, args: command.args.with(-1, resolve(dirname(driver), name)) };
   };
 
-const withJava =
+export const withJava =
   (group: string, artifact: string, driver: string): Library['install'] =>
   (_client, version) =>
     javaDriver({ name: `${artifact}-${version}`, artifacts: [`${group}:${artifact}:${version}`], driver });

@@ -71,10 +71,21 @@ export function installFranzPauses(version: string): Promise<Command> {
 }
 
 /** Installs the client with its group member for the live reset checker. */
-export function installGoBusy({ name }: Client, version: string): Promise<Command> {
-  if (name === 'franz-go') return buildDriver(['franz_busy.go', 'busy.go'], version, [`github.com/twmb/franz-go@v${version}`]);
-  if (name === 'sarama') return buildDriver(['sarama_busy.go', 'busy.go'], version, [`${saramaModule(version)}@v${version}`]);
-  return buildDriver(['kafkago_busy.go', 'busy.go'], version, [`github.com/segmentio/kafka-go@v${version}`]);
+export function installGoBusy(client: Client, version: string): Promise<Command> {
+  return installWithDriver(client, version, 'busy');
+}
+
+/** Installs the client with its producer and consumer for the failover measurement. */
+export function installGoApplication(client: Client, version: string): Promise<Command> {
+  return installWithDriver(client, version, 'application');
+}
+
+function installWithDriver({ name }: Client, version: string, driver: string): Promise<Command> {
+  const buildWith = (prefix: string, module: string): Promise<Command> =>
+    buildDriver([`${prefix}_${driver}.go`, `${driver}.go`], version, [`${module}@v${version}`]);
+  if (name === 'franz-go') return buildWith('franz', 'github.com/twmb/franz-go');
+  if (name === 'sarama') return buildWith('sarama', saramaModule(version));
+  return buildWith('kafkago', 'github.com/segmentio/kafka-go');
 }
 
 export function installGoContainers(version: string): Promise<Command> {

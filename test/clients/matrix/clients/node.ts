@@ -75,6 +75,12 @@ export function installConfluentProtobuf(version: string): Promise<Command> {
   return installPackages(`@confluentinc/schemaregistry@${version}`, '../drivers/public-protos.js');
 }
 
+/** Installs NestJS with its Kafka transport, and the application of the failover measurement. */
+export function installNest(version: string): Promise<Command> {
+  const extras = [`@nestjs/core@${version}`, `@nestjs/common@${version}`, 'kafkajs@2.2.4', 'reflect-metadata@0.2', 'rxjs@7'];
+  return installPackages(`@nestjs/microservices@${version}`, '../drivers/application.js', { extras });
+}
+
 /** Installs a package into the cache, and loads it. For test clients that declare a newer Node.js than `npm ci` may assume. */
 export async function loadPackage<Exports>(name: string, version: string): Promise<Exports> {
   return createRequire(`${await installIntoCache(`${name}@${version}`)}/`)(name) as Exports;

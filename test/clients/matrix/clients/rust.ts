@@ -15,10 +15,11 @@ export const rdkafka: Client = {
 };
 
 async function installCrate(version: string): Promise<Command> {
-  const name = `rust/rdkafka-${version}-${fingerprint('rust/main.rs', 'rust/busy.rs')}`;
+  const name = `rust/rdkafka-${version}-${fingerprint('rust/main.rs', 'rust/busy.rs', 'rust/application.rs')}`;
   const directory = await cached(name, async (buildDirectory) => {
     mkdirSync(join(buildDirectory, 'src/bin'), { recursive: true });
-    copyFileSync(join(driverSources, 'rust/busy.rs'), join(buildDirectory, 'src/bin/busy.rs'));
+    for (const file of ['busy.rs', 'application.rs'])
+      copyFileSync(join(driverSources, 'rust', file), join(buildDirectory, 'src/bin', file));
     copyFileSync(join(driverSources, 'rust/main.rs'), join(buildDirectory, 'src/main.rs'));
     writeFileSync(join(buildDirectory, 'Cargo.toml'), manifestOf(version));
     await install(`rdkafka ${version}`, ['cargo', 'fetch'], buildDirectory);
