@@ -1,9 +1,10 @@
 /** The options and messages that `group reset-offsets --live` and `group skip --live` share. */
 import {
   canResetLive,
-  liveResetEffects,
+  explainLiveReset,
   maxOwnerWaitMs,
   partitionOwnerText,
+  protectionText,
   uncommittedPolicies,
   waitForOwners,
   type Cluster,
@@ -55,8 +56,12 @@ export async function applicableSettings(
   return settings !== null && (await canResetLive(cluster, group)) ? settings : null;
 }
 
-export function warnOfEffects(out: Output, preview: LiveReset): void {
-  for (const effect of liveResetEffects(preview)) out.warn(effect);
+/** Only a dry run explains what an eviction means, so that the warnings and the old offsets stand out. */
+export function reportEffects(out: Output, preview: LiveReset, { isDryRun }: { readonly isDryRun: boolean }): void {
+  const { summary, details, warnings } = explainLiveReset(preview);
+  for (const line of summary) out.note(line);
+  if (isDryRun) for (const line of details) out.note(`  ${line}`);
+  for (const line of warnings) out.warn(line);
 }
 
 /** Waits for the partitions' new owners, and reports them. The result is partial if no member has read a new offset. */
@@ -65,6 +70,7 @@ export async function reportOwners(
   cluster: Cluster,
   { groupId, reset, waitMs }: { readonly groupId: string; readonly reset: LiveReset; readonly waitMs: number },
 ): Promise<ExitCode> {
+  if (reset.protectedUntilMs !== null) out.note(protectionText('the new offsets', reset.protectedUntilMs));
   if (reset.unread.length > 0 && waitMs > 0) out.note(`waiting for the members of ${groupId} to read the new offsets`);
   const owners = await waitForOwners(cluster, groupId, reset, { timeoutMs: waitMs });
   const unfollowedFirst = owners.toSorted((a, b) => Number(a.isFollowed) - Number(b.isFollowed));

@@ -44,6 +44,8 @@ const groupColumns = [
 /** The messages that a reset or a skip prints around the old offsets. */
 const resetMessage =
   /^((warning|error|hint): |(reset \d+|\d+ other) partition\(s\) |(start the consumers|waiting for the members) of )/;
+const liveResetMessage =
+  /^(this evicts |no member owns |a live reset protects |in all, the members |\S+-\d+: .* continues at offset )/;
 
 /**
  * Returns the lines that are not blank. If the file is the standard error of a reset, its messages are dropped too. A second undo
@@ -52,7 +54,8 @@ const resetMessage =
 function readLines(file: string): Line[] {
   const lines = readTextFile(file).split(/\r\n|\r|\n/);
   const heading = lines.findIndex((text) => text.startsWith(undoHeading));
-  const isMessage = (text: string, i: number): boolean => heading >= 0 && (i === heading || resetMessage.test(text));
+  const isMessage = (text: string, i: number): boolean =>
+    heading >= 0 && (i === heading || resetMessage.test(text) || liveResetMessage.test(text));
   return lines.flatMap((text, i) => (isBlank(text) || isMessage(text, i) ? [] : [{ number: i + 1, text }]));
 }
 

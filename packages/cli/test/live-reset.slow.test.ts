@@ -1,7 +1,10 @@
 /** Tests `--live` for `group reset-offsets` and `group skip`. The coordinator's tests cover fencing and failovers. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, test, type TestContext } from 'node:test';
 import { commitOffsets, createAcls, fetchOffsets, GroupConsumer, type Cluster } from '@jackdaw/client';
+import { makeDirectory } from '@jackdaw/harness';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { jackdaw } from './warm-jackdaw.ts';
 
@@ -48,6 +51,12 @@ test('a running group is rewound only with --live, and the command reports who c
   const [applied] = await Promise.all([run(`${reset} --live --execute`), pollUntil(1)]);
   assert.match(applied.stderr, /--live --execute.*\norders,0,3\n.*orders-0: ".*" at .* continues at offset 1/s);
   assert.deepEqual([applied.code, await committed('rewound')], [0, [1, 4, 0]]);
+  assert.deepEqual(applied.stderr.match(/^warning: \w+/gm), ['warning: partitions']);
+  const until = /protects the new offsets (until \S+Z)/.exec(applied.stderr)?.[1] ?? assert.fail(applied.stderr);
+  assert.match((await run('group describe rewound')).stderr, new RegExp(`protects orders-0 ${until}; .* acknowledged`));
+  const saved = join(makeDirectory('undo'), 'old-offsets.csv');
+  writeFileSync(saved, applied.stderr);
+  assert.match((await run(`group reset-offsets rewound --from-file ${saved} --live --export`)).stdout, /^"orders",0,3\n$/);
 });
 
 test('a skip names the partitions without an offset, and copies nothing until they have one', async (context) => {

@@ -98,7 +98,10 @@ export {
 } from './admin/offset-reset.ts';
 export {
   canResetLive,
+  explainLiveReset,
   liveResetEffects,
+  protectedOffsetsText,
+  protectionText,
   maxOwnerWaitMs,
   partitionOwnerText,
   replacedOffsets,

@@ -31,6 +31,7 @@ import { TopicHashes } from './modern/metadata-hash.ts';
 import { backfillPartitionCounts, visibleOffsets, type VisibleOffsets } from './offsets/added-partitions.ts';
 import { liveResetError, resetLiveOffsets } from './offsets/live-reset.ts';
 import { offsetCommit } from './offsets/offset-commit.ts';
+import { protectedOffsetsOf, type ProtectedOffset } from './offsets/reset-fence.ts';
 import { offsetFetch } from './offsets/offset-fetch.ts';
 import { OffsetStore } from './offsets/offset-store.ts';
 import { deleteGroups, expireOffsets, offsetDelete, removeDeletedTopics } from './offsets/remove-offsets.ts';
@@ -109,6 +110,7 @@ export class GroupShard implements GroupShardApi {
       config,
       addedPartitions: rest.addedPartitions ?? (() => 'untracked'),
       supportsLiveResets: rest.supportsLiveResets ?? (() => false),
+      supportsSkippedRanges: rest.supportsSkippedRanges ?? (() => false),
       liveResets: new Map(),
       limits: rest.limits ?? new Limits({ clock: new ManualClock(0) }),
       consumerConfigOf: consumerConfigOf ?? (() => defaultConsumerGroupConfig),
@@ -129,6 +131,7 @@ export class GroupShard implements GroupShardApi {
       appends,
       wallMs: 0,
       trustedWallMs: 0,
+      loadedAtMs: 0,
     };
     this.#expiry = deadlines.create(() => {
       this.#tasks.start('expiry', expireOffsets(this.#state));
@@ -384,6 +387,7 @@ export class GroupShard implements GroupShardApi {
     assert(this.#phase === 'loading', 'a shard is loaded once');
     this.#phase = 'active';
     this.#enter(now);
+    this.#state.loadedAtMs = now.wallMs;
     onGroupsLoaded(this.#state);
     this.#settleNow();
     this.#expiry.arm(this.#state.config.offsetsRetentionCheckIntervalMs);
@@ -421,10 +425,15 @@ export class GroupShard implements GroupShardApi {
     if (this.#phase === 'active') yield* this.#state.offsets.committedOffsets();
   }
 
-  /** Returns null if the group has no offset for the partition, and undefined if the shard is not active. */
+  /** Includes pending commits. Returns null if the partition has no offset, and undefined if the shard is not active. */
   committedOffsetOf(groupId: string, topic: string, partition: number): number | null | undefined {
     if (this.#phase !== 'active') return undefined;
-    return this.#state.offsets.entry({ groupId, topic, partition })?.committed?.offset ?? null;
+    return this.#state.offsets.entry({ groupId, topic, partition })?.latest?.offset ?? null;
+  }
+
+  /** Returns the group's offsets that a live reset protects. */
+  protectedOffsetsOf(groupId: string, now: Now): ProtectedOffset[] {
+    return this.#enter(now) === ErrorCode.NONE ? protectedOffsetsOf(this.#state, groupId) : [];
   }
 
   /** Returns the ids of the groups that have offsets, or none if the shard is not active. */

@@ -84,3 +84,4 @@ export {
   type StateBatch,
 } from './share-state/types.ts';
 export type { GroupGrowth } from './group-size.ts';
+export type { CommitEffect } from './types.ts';

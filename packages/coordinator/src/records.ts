@@ -55,7 +55,8 @@ export function offsetCommitRecord(key: OffsetKey, value: CommittedOffset | null
     initialPartitionCount: value.initialPartitionCount,
     explicitExpireTimestamp: value.expireTimestampMs,
     fencedUntil: value.fence?.untilMs ?? 0,
-    fenceOffset: value.fence?.offset ?? 0,
+    skippedFrom: value.fence?.skippedFrom ?? 0,
+    skippedTo: value.fence?.skippedTo ?? 0,
     isFenceRead: value.fence?.isRead ?? false,
     resumeOffset: value.fence?.resumeOffset ?? -1,
     namesNoMember: value.namesNoMember ?? false,
@@ -178,9 +179,11 @@ function offsetOf(bytes: Uint8Array): CommittedOffset {
     ...(value.fencedUntil !== 0 && {
       fence: {
         untilMs: value.fencedUntil,
-        offset: value.fenceOffset,
+        skippedFrom: value.skippedFrom,
+        skippedTo: value.skippedTo,
         isRead: value.isFenceRead,
         resumeOffset: value.resumeOffset,
+        resetAtMs: Infinity,
       },
     }),
     ...(value.namesNoMember && { namesNoMember: true }),

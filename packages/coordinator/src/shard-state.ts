@@ -31,6 +31,7 @@ export interface ShardState {
   readonly config: GroupConfig;
   readonly addedPartitions: () => AddedPartitionsMode;
   readonly supportsLiveResets: () => boolean;
+  readonly supportsSkippedRanges: () => boolean;
   readonly limits: Limits;
   readonly consumerConfigOf: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf: (groupId: string) => ShareGroupConfig;
@@ -51,6 +52,8 @@ export interface ShardState {
   /** The wall-clock time of the current call. */
   wallMs: number;
   trustedWallMs: number;
+  /** The wall-clock time at which the shard became active. */
+  loadedAtMs: number;
 }
 
 export interface PendingLiveReset {

@@ -165,6 +165,10 @@ export interface RequestContext extends Now {
   readonly apiVersion: number;
   /** The wall-clock time at which the client disconnected, if that was before the broker started this request. */
   readonly abandonedAtMs?: number | undefined;
+  /** For a commit, the wall-clock time at which the client connected. Omitted if the client may reconnect whenever it rejoins. */
+  readonly connectedAtMs?: number | undefined;
+  /** Called before a partition owner's commit is ignored as stale. If it returns true, the commit is a seek, and is stored. */
+  readonly isSeek?: () => boolean;
   /** Whether the client is authorized to describe a topic. If omitted, all topics are allowed. */
   readonly mayRead?: (topic: string) => boolean;
   /**
@@ -267,6 +271,34 @@ export interface TopicResolver {
   readonly version: number;
 }
 
+/**
+ * Why a commit counts as an old position after a live reset: no member has fetched the new offset, the member does not own the
+ * partition, or the commit is among the offsets that the reset has skipped.
+ */
+export type StaleCommitReason = 'unread' | 'not-owner' | 'skipped';
+
+export interface StaleCommitEvent {
+  readonly kind: 'stale-commit';
+  readonly groupId: string;
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly memberId: string;
+  readonly clientId: string;
+  readonly reason: StaleCommitReason;
+  /** An ignored commit is acknowledged, and a rejected one gets an error. */
+  readonly outcome: 'ignored' | 'rejected';
+  readonly protectedUntilMs: number;
+}
+
+/** What the coordinator has done with one partition of a commit. The audit trail reads it, and the client does not get it. */
+export interface CommitEffect {
+  /** True if the commit succeeds without being stored. */
+  isIgnored?: boolean;
+  /** The offset that the commit replaces, including pending writes. Null if there was none. */
+  replacedOffset?: number | null;
+}
+
 /** Events for logs and metrics. */
 export type GroupEvent =
   | { readonly kind: 'rebalance-started'; readonly groupId: string; readonly generationId: number; readonly reason: string }
@@ -278,6 +310,7 @@ export type GroupEvent =
   | { readonly kind: 'member-left'; readonly groupId: string; readonly memberId: string; readonly reason: string }
   | { readonly kind: 'member-fenced'; readonly groupId: string; readonly memberId: string; readonly groupInstanceId: string }
   | { readonly kind: 'offsets-committed'; readonly groupId: string; readonly count: number }
+  | StaleCommitEvent
   | { readonly kind: 'offsets-expired'; readonly count: number }
   | { readonly kind: 'offsets-deleted'; readonly groupId: string; readonly count: number }
   | { readonly kind: 'append-failed'; readonly groupId: string; readonly errorCode: ErrorCode }
@@ -297,6 +330,8 @@ export interface GroupShardOptions {
   readonly addedPartitions?: (() => AddedPartitionsMode) | undefined;
   /** Whether every broker that may become the coordinator honors the records of live resets. The default is false. */
   readonly supportsLiveResets?: (() => boolean) | undefined;
+  /** Whether a live reset may store the offset from which it has skipped. The default is false. */
+  readonly supportsSkippedRanges?: (() => boolean) | undefined;
   /** Returns a group's current config. If omitted, Kafka's defaults apply. */
   readonly consumerConfigOf?: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf?: (groupId: string) => ShareGroupConfig;

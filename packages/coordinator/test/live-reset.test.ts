@@ -151,11 +151,123 @@ test('after a skip, members resume at the first commit', () => {
   assert.match(run(world, 'fetch orders-0 client=c'), /orders-0=70 /);
 });
 
-test('the owner cannot commit below the new offset until the fence has expired', () => {
-  const world = worldAfter(`${classic}; live-reset orders-0=500; ${takenOver}; commit b orders-0=501; commit b orders-0=51`);
-  assert.equal(offsetOf(world), 501);
-  run(world, `${'advance 5000; heartbeat b; heartbeat c; '.repeat(61)}commit b orders-0=52`);
-  assert.equal(offsetOf(world), 52);
+const commitsOfBothKinds = {
+  ordinary: (world: World, name: string, offset: number): void => void run(world, `commit ${name} orders-0=${offset}`),
+  transactional: (world: World, name: string, offset: number): void => {
+    if (commitInTransaction(world, 7, offset, name) === 'NONE') endTransaction(world, 7);
+  },
+};
+const skipped = `${classic}; live-reset orders-0=500; ${takenOver}`;
+const rewound = `${classic}; live-reset orders-0=5; ${takenOver}`;
+
+function wait(world: World, seconds: number): void {
+  for (let waited = 0; waited < seconds; waited += 5) run(world, 'advance 5000; heartbeat b; heartbeat c');
+}
+
+/** Makes the following requests come from a connection that is opened now. */
+function reconnect(world: World): World {
+  run(world, 'advance 1');
+  world.connection = { connectedAtMs: world.now().wallMs };
+  return world;
+}
+
+for (const [kind, commit] of Object.entries(commitsOfBothKinds)) {
+  const offsetAfter = (world: World, name: string, ...offsets: number[]): unknown => {
+    for (const offset of offsets) commit(world, name, offset);
+    return offsetOf(world);
+  };
+
+  test(`the owner's ${kind} commit of a skipped offset is not stored for five minutes, also after a retry and a failover`, () => {
+    const world = worldAfter(`${classic}; live-reset orders-0=500; live-reset orders-0=500`);
+    run(world, 'join c; join c; sync c assign=c:@orders/0; fetch orders-0 client=c; move');
+    wait(world, 295);
+    assert.equal(offsetAfter(world, 'c', 500, 50, 499), 500);
+    wait(world, 5);
+    assert.equal(offsetAfter(world, 'c', 51), 51);
+  });
+
+  test(`the owner's ${kind} commit below the skipped offsets is stored at once, from jackdaw.version 7`, () => {
+    assert.equal(offsetAfter(worldAfter(`${skipped}; move`), 'b', 49), 49);
+    const world = worldAfter(classic);
+    world.supportsSkippedRanges = false;
+    run(world, `live-reset orders-0=500; ${takenOver}`);
+    assert.equal(offsetAfter(world, 'b', 49), 500);
+  });
+
+  test(`after progress, the owner's ${kind} commit may go back, and other members still cannot commit`, () => {
+    const world = worldAfter(skipped);
+    assert.equal(offsetAfter(world, 'b', 501, 60), 60);
+    run(world, 'move');
+    assert.equal(offsetAfter(world, 'c', 700), 60);
+  });
+
+  test(`a new process's ${kind} commit is stored at once after a skip`, () => {
+    assert.equal(offsetAfter(reconnect(worldAfter(skipped)), 'b', 60), 60);
+  });
+
+  test(`after a failover, a new connection's ${kind} commit may be an old position`, () => {
+    assert.equal(offsetAfter(reconnect(worldAfter(`${skipped}; move`)), 'b', 60), 500);
+    const justMoved = worldAfter(`${classic}; advance 1; move; live-reset orders-0=500; ${takenOver}`);
+    assert.equal(offsetAfter(reconnect(justMoved), 'b', 60), 500);
+  });
+
+  test(`after a rewind, a new connection does not let another member's ${kind} commit skip the replay`, () => {
+    const world = reconnect(worldAfter(rewound));
+    commit(world, 'b', 6);
+    assert.equal(offsetAfter(world, 'c', 50), 6);
+  });
+
+  test(`a fence that 0.7.0 has stored stops an old ${kind} commit`, () => {
+    // That release stores the reset's offset as `skippedTo`, and has no `skippedFrom`.
+    const world = worldAfter(classic);
+    world.supportsSkippedRanges = false;
+    run(world, `live-reset orders-0=500; ${takenOver}; move`);
+    world.supportsSkippedRanges = true;
+    assert.equal(offsetAfter(world, 'b', 51), 500);
+    assert.equal(offsetAfter(world, 'b', 501), 501);
+  });
+}
+
+test('a new process or a seek sets the offset back before any member has read a skip', () => {
+  const unread = `${classic}; live-reset orders-0=500; join c; join c; join b; sync b assign=c:@orders/0,b:@orders/1; sync c`;
+  const seeking = worldAfter(unread);
+  seeking.connection = { isSeek: () => true };
+  for (const world of [reconnect(worldAfter(unread)), seeking]) {
+    assert.match(run(world, 'commit c orders-0=60; fetch orders-0 client=c'), /orders-0=60 /);
+  }
+});
+
+test('a stale map that rejoins again and again on new connections does not lose a rewind', () => {
+  const world = worldAfter(`${rewound}; commit b orders-0=50; leave c; leave b`);
+  for (const name of ['d', 'e', 'f']) {
+    run(reconnect(world), `join ${name}; join ${name}; sync ${name} assign=${name}:@orders/0`);
+    assert.match(run(world, `fetch orders-0 client=${name}; commit ${name} orders-0=50; leave ${name}`), /orders-0=5 /);
+  }
+});
+
+test('a live reset to the current offset confirms a replay', () => {
+  const world = worldAfter(`${rewound}; commit b orders-0=50; live-reset orders-0=50`);
+  assert.match(run(world, 'fetch orders-0 client=c'), /orders-0=50 /);
+});
+
+test("after a rewind, members resume at a transaction's first commit", () => {
+  const world = worldAfter(rewound);
+  commitsOfBothKinds.transactional(world, 'b', 20);
+  assert.match(run(world, 'fetch orders-0 client=c'), /orders-0=20 /);
+});
+
+test("a fetch of all offsets returns the stored ones, even with a member's client id", () => {
+  assert.match(run(worldAfter(`${rewound}; commit b orders-0=50`), 'fetch client=b'), /orders-0=50 /);
+});
+
+test('protected offsets are listed with their expiry and the offset at which members resume', () => {
+  const world = worldAfter(`${rewound}; commit b orders-0=50`);
+  const untilMs = world.now().wallMs + 300_000;
+  assert.deepEqual(world.shard.protectedOffsetsOf('g', world.now()), [
+    { topic: 'orders', partition: 0, untilMs, resumeOffset: 5 },
+  ]);
+  wait(world, 300);
+  assert.deepEqual(world.shard.protectedOffsetsOf('g', world.now()), []);
 });
 
 test('in an emptied group, the fence rejects commits without a member, except those of admin tools', () => {

@@ -126,6 +126,11 @@ export function supportsLiveResets(image: Pick<ImageContents, 'features'>): bool
   return jackdawLevel(image) >= jackdawLevels.since070;
 }
 
+/** Whether all brokers know the offset from which a live reset has skipped. */
+export function supportsSkippedRanges(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= jackdawLevels.since080;
+}
+
 /** Whether all brokers keep a user's groups in forwarded requests and with scheduled records. */
 export function supportsGroupAcls(image: Pick<ImageContents, 'features'>): boolean {
   return jackdawLevel(image) >= jackdawLevels.since060;

@@ -41,6 +41,7 @@ export {
   supportsGroupAcls,
   supportsHandover,
   supportsLiveResets,
+  supportsSkippedRanges,
   supportsSidelining,
   supportsJobControl,
   supportsJobFeatures,

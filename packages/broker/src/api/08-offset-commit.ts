@@ -16,6 +16,12 @@ import { defineHandler } from './dispatch/handler.ts';
 import { topicNameOf } from '../core/replica/topic-lookup.ts';
 import { checkGroupGrowth } from './shared/state-growth.ts';
 
+/**
+ * After a live reset, a new connection suggests a new process. That does not hold for older versions, because kafka-go uses v2
+ * and opens a connection for each generation.
+ */
+const firstVersionWithLastingConnection = 3;
+
 export const offsetCommitHandler = defineHandler({
   api: apis.offsetCommit,
   access: ({ requires, requiresOfEach, allOf }) =>
@@ -29,6 +35,7 @@ export const offsetCommitHandler = defineHandler({
     return commit(broker, request, {
       ...coordinatorContext(broker, context),
       abandonedAtMs: context.connection.disconnectedAtMs,
+      connectedAtMs: context.version >= firstVersionWithLastingConnection ? context.connection.connectedAtMs : undefined,
     });
   },
   errorResponse: (request, { errorCode }) => offsetCommitError(request, errorCode),

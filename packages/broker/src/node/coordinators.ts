@@ -3,8 +3,14 @@
  * its service, and a line in the metadata package's `coordinatorTopics`.
  */
 import type { Limits } from '@jackdaw/base';
-import { coordinatorTopics, supportsLiveResets, type CoordinatorTopic, type MetadataImage } from '@jackdaw/metadata';
-import { StateMemory, type TransactionEvent } from '@jackdaw/coordinator';
+import {
+  coordinatorTopics,
+  supportsLiveResets,
+  supportsSkippedRanges,
+  type CoordinatorTopic,
+  type MetadataImage,
+} from '@jackdaw/metadata';
+import { StateMemory, type GroupEvent, type TransactionEvent } from '@jackdaw/coordinator';
 import type { LogManager } from '@jackdaw/log';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
@@ -50,6 +56,8 @@ export class Coordinators implements Coordinator {
   readonly loadTimes = { groups: new LoadTimes(), transactions: new LoadTimes(), 'share states': new LoadTimes() };
   /** Counts the transactions that this broker has completed. Timed-out transactions also count as aborted. */
   readonly endedTransactions = { committed: 0, aborted: 0, timedOut: 0 };
+  /** Counts the offsets that were not stored because a live reset protects their partition. */
+  readonly staleCommits = { ignored: 0, rejected: 0 };
   readonly #options: CoordinatorsOptions;
   readonly #all: readonly Coordinator[];
 
@@ -76,11 +84,12 @@ export class Coordinators implements Coordinator {
       config: groupConfigOf(config.view),
       addedPartitions: () => addedPartitionsModeOf(image(), config.view),
       supportsLiveResets: () => supportsLiveResets(image()),
+      supportsSkippedRanges: () => supportsSkippedRanges(image()),
       consumerConfigOf: (groupId) => consumerGroupConfigOf(groupId, image(), config.view),
       shareConfigOf: (groupId) => shareMembershipConfigOf(groupId, image(), config.view),
       streamsConfigOf: (groupId) => streamsGroupConfigOf(groupId, image(), config.view),
       shareStates: this.shareStateClient,
-      onEvent: (event, partition) => log.onGroup(event, partition),
+      onEvent: (event, partition) => this.#onGroup(event, partition),
     });
     this.markers = new MarkerSender({
       clock: platform.clock,
@@ -139,6 +148,11 @@ export class Coordinators implements Coordinator {
       },
       onFailure: (partition, error) => log.error(error, `cannot load ${what}`, { partition }),
     };
+  }
+
+  #onGroup(event: GroupEvent, partition: number): void {
+    if (event.kind === 'stale-commit') this.staleCommits[event.outcome]++;
+    this.#options.log.onGroup(event, partition);
   }
 
   #onTransaction(event: TransactionEvent, partition: number): void {

@@ -5,7 +5,8 @@ import type { Output } from '../output/output.ts';
 
 type Coverage = 'countedPartitions' | 'omittedPartitions';
 
-export type LagFields = Omit<GroupLag, 'groupId' | 'lag' | 'partitions' | Coverage> & Readonly<Record<Coverage, number | null>>;
+export type LagFields = Omit<GroupLag, 'groupId' | 'lag' | 'partitions' | 'protectedOffsets' | Coverage> &
+  Readonly<Record<Coverage, number | null>>;
 
 /** The fields for JSON and YAML. Null means unknown. */
 export function lagFieldsOf(lag: GroupLag | undefined): LagFields {

@@ -45,6 +45,15 @@ export interface GroupLag extends LagStatus {
   readonly mayOmitTopics: boolean;
   /** Empty in a list of groups. */
   readonly partitions: readonly (TopicPartition & LagStatus)[];
+  /** Present only if a single group was measured by its coordinator. Releases up to 0.7.0 report none. */
+  readonly protectedOffsets?: readonly ProtectedOffset[];
+}
+
+/** An offset that a live reset protects from stale commits. */
+export interface ProtectedOffset extends TopicPartition {
+  readonly untilMs: number;
+  /** The offset at which a member would start. After a rewind, it can be below the committed offset. */
+  readonly resumeOffset: number;
 }
 
 export interface LagOptions {
@@ -72,7 +81,8 @@ export async function describeGroupLag(cluster: Cluster, groupId: string, option
     cluster.callNode(nodeId, apis.describeGroupLag, { groupId, topic: null }, callOptions),
   );
   const group = body?.groups[0];
-  return group === undefined ? null : groupLagOf(group, options);
+  if (body === null || group === undefined) return null;
+  return { ...groupLagOf(group, options), protectedOffsets: body.protectedOffsets };
 }
 
 /** Returns the lag of all groups by id. With `topic`, only that topic counts. The groups of unreachable brokers are missing. */

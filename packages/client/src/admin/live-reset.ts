@@ -11,6 +11,7 @@ import { sleepUnlessAborted } from '../sleep.ts';
 import { listClients } from './clients.ts';
 import { atCoordinator } from './group-coordinator.ts';
 import type { GroupMember } from './group-description.ts';
+import type { ProtectedOffset } from './group-lag.ts';
 import { byTopic } from './groups.ts';
 import {
   describeGroupActivity,
@@ -49,6 +50,8 @@ export interface LiveReset {
   readonly fallbacks: readonly PlannedReset[];
   /** The partitions whose new offset a member has yet to read. */
   readonly unread: readonly PartitionOffset[];
+  /** Until this time, stale commits are ignored. Null if no offset is protected, in a dry run, and if the broker does not say. */
+  readonly protectedUntilMs: number | null;
 }
 
 export interface PartitionOwner extends PartitionOffset {
@@ -197,7 +200,7 @@ async function fallbacksFor(
 }
 
 function resultOf(
-  { memberCount, evictedMembers, partitions }: ResetLiveOffsetsResponse,
+  { memberCount, evictedMembers, partitions, protectedUntilMs }: ResetLiveOffsetsResponse,
   changes: readonly PartitionOffset[],
   fallbacks: readonly PartitionOffset[],
 ): LiveReset {
@@ -210,6 +213,7 @@ function resultOf(
   return {
     memberCount,
     evicted: evictedMembers.map(({ clientHost: host, ...member }) => ({ ...member, host })),
+    protectedUntilMs: protectedUntilMs === 0 ? null : protectedUntilMs,
     changes: planned(changes),
     fallbacks: planned(fallbacks),
     unread: changes
@@ -256,19 +260,59 @@ export async function waitForOwners(
 }
 
 /** Describes what the application will see, for a preview. */
-export function liveResetEffects({ memberCount, evicted, fallbacks }: LiveReset): string[] {
+export function liveResetEffects(reset: LiveReset): string[] {
+  const { summary, details, warnings } = explainLiveReset(reset);
+  return [...summary, ...details, ...warnings];
+}
+
+export interface LiveResetExplanation {
+  /** Who is evicted. */
+  readonly summary: readonly string[];
+  /** What every eviction means for the application. */
+  readonly details: readonly string[];
+  /** What is special about this reset. */
+  readonly warnings: readonly string[];
+}
+
+export function explainLiveReset({ memberCount, evicted, fallbacks }: LiveReset): LiveResetExplanation {
   if (memberCount === 0) {
-    return ['the group has no members; consumers that use assign() are not members, and would overwrite the new offsets'];
+    const warning = 'the group has no members; consumers that use assign() are not members, and would overwrite the new offsets';
+    return { summary: [], details: [], warnings: [warning] };
   }
-  if (evicted.length === 0) return ['no member owns these partitions, so the group does not rebalance'];
+  if (evicted.length === 0) {
+    return { summary: ['no member owns these partitions, so the group does not rebalance'], details: [], warnings: [] };
+  }
   const offsets = fallbacks.map(({ topic, partition, newOffset }) => `${topic}-${partition} at ${newOffset}`);
-  return [
-    `this evicts ${evicted.length} of ${memberCount} member(s): ${listed(evicted.map(memberText))}`,
-    'the group rebalances, and an evicted member cannot commit until it rejoins; a consumer that does not handle that may exit',
-    'until they notice, evicted members keep processing records at their old positions, even skipped ones',
-    'in their other partitions, the records that they have not committed yet are delivered again',
-    ...(offsets.length === 0 ? [] : [`partitions without a committed offset continue as follows: ${listed(offsets)}`]),
-  ];
+  return {
+    summary: [`this evicts ${evicted.length} of ${memberCount} member(s): ${listed(evicted.map(memberText))}`],
+    details: [
+      'the group rebalances, and an evicted member cannot commit until it rejoins; a consumer that does not handle that may exit',
+      'until they notice, evicted members keep processing records at their old positions, even skipped ones',
+      'in their other partitions, the records that they have not committed yet are delivered again',
+    ],
+    warnings: offsets.length === 0 ? [] : [`partitions without a committed offset continue as follows: ${listed(offsets)}`],
+  };
+}
+
+/** `subject` names the offsets, as in "the new offsets". */
+export function protectionText(subject: string, untilMs: number): string {
+  const time = new Date(Math.ceil(untilMs / 1_000) * 1_000).toISOString().replace('.000', '');
+  return `a live reset protects ${subject} until ${time}; a commit that may be an old position is acknowledged but not stored`;
+}
+
+/** Says until when a group's offsets are protected, and where members would start below the committed offset. */
+export function protectedOffsetsText(
+  offsets: readonly ProtectedOffset[],
+  committedOf: (topicPartition: TopicPartition) => number | null,
+): string[] {
+  const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
+  const texts = [...new Set(offsets.map(({ untilMs }) => untilMs))].map((untilMs) =>
+    protectionText(listed(offsets.filter((one) => one.untilMs === untilMs).map(nameOf)), untilMs),
+  );
+  const unconfirmed = offsets.filter((one) => one.resumeOffset < (committedOf(one) ?? -1));
+  if (unconfirmed.length === 0) return texts;
+  const starts = listed(unconfirmed.map((one) => `${nameOf(one)} at ${one.resumeOffset}`));
+  return [...texts, `a live reset's replay is not confirmed yet, so a new owner would start ${starts}`];
 }
 
 export function partitionOwnerText({ topic, partition, offset, owner, isFollowed }: PartitionOwner): string {

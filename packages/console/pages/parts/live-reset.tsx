@@ -81,6 +81,7 @@ export function LiveOwners({ report }: { report: LiveReport | undefined }) {
           {plural(owners.length, 'new offset')}.
         </p>
       )}
+      {typeof report?.protection === 'string' && <p>{sentence(report.protection)}</p>}
     </div>
   );
 }

@@ -197,6 +197,8 @@ export interface LiveReport {
   readonly fallbacks: readonly OffsetChange[];
   /** What the application sees, for people. */
   readonly effects: readonly string[];
+  /** Says until when the new offsets are protected from stale commits. Null in a dry run, and if none is. */
+  readonly protection: string | null;
   /** The changed partitions that the group consumes. Empty in a dry run. */
   readonly owners: readonly {
     readonly topic: string;

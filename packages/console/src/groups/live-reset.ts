@@ -3,6 +3,7 @@ import {
   canResetLive,
   liveResetEffects,
   partitionOwnerText,
+  protectionText,
   uncommittedPolicies,
   waitForOwners,
   type Cluster,
@@ -48,6 +49,7 @@ export async function liveReportOf(
     evicted: reset.evicted,
     fallbacks: reset.fallbacks.map(({ topic, partition, newOffset: after }) => ({ topic, partition, before: null, after })),
     effects: liveResetEffects(reset),
+    protection: reset.protectedUntilMs === null ? null : protectionText('the new offsets', reset.protectedUntilMs),
     owners: owners.map((one) => ({ ...one, text: partitionOwnerText(one) })),
   };
 }

@@ -43,7 +43,7 @@ interface Plan {
 }
 
 export function liveResetError(errorCode: ErrorCode, errorMessage: string | null = null): ResetLiveOffsetsResponse {
-  const empty = { rejection: '', memberCount: 0, evictedMembers: [], partitions: [], uncommitted: [] };
+  const empty = { rejection: '', memberCount: 0, evictedMembers: [], partitions: [], uncommitted: [], protectedUntilMs: 0 };
   return { throttleTimeMs: 0, errorCode, errorMessage, ...empty };
 }
 
@@ -155,7 +155,9 @@ function subscribedPartitions({ topics }: ShardState, group: Group | undefined):
 
 function mustStop(state: ShardState, group: Group | undefined): Partial<ResetLiveOffsetsResponse> | null {
   if (group === undefined) return null;
-  const anonymous = 'it commits offsets in transactions that name no member, so the coordinator cannot fence its old commits';
+  const anonymous =
+    "it commits offsets in transactions that name no member, as kafkajs's sendOffsets does, " +
+    'so the coordinator cannot fence its old commits';
   const reason = whyMembersMustStop(group) ?? (newestOffset(state, group.groupId)?.namesNoMember === true ? anonymous : null);
   return reason === null
     ? null
@@ -190,12 +192,13 @@ function apply(state: ShardState, groupId: string, plan: Plan, finish: (response
   if (response.errorCode !== ErrorCode.NONE || plan.targets.length === 0) return finish(response);
   const writes = writesOf(state, plan);
   const partitions = response.partitions.map((one, index) => ({ ...one, isFenced: hasFence(state, writes[index]?.value) }));
+  const protectedUntilMs = writes.find(({ value }) => value.fence !== undefined)?.value.fence?.untilMs ?? 0;
   const errors: ErrorCode[] = [];
   const expectedResults = group === undefined || evicted.length === 0 ? 1 : 2;
   const onDone = (errorCode: ErrorCode): void => {
     errors.push(errorCode);
     if (errorCode !== ErrorCode.NONE) finish(liveResetError(errorCode));
-    else if (errors.length === expectedResults) finish({ ...response, partitions });
+    else if (errors.length === expectedResults) finish({ ...response, partitions, protectedUntilMs });
   };
   submitOffsets(state, groupId, { writes, onDone });
   // Evict no member if the log has rejected the offsets at once.

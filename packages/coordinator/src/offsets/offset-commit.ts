@@ -11,10 +11,10 @@ import type { CommittedPartition } from '../group.ts';
 import { maxPendingAppends } from '../limits.ts';
 import type { OffsetCommitRequest, OffsetCommitRequestTopic, OffsetCommitResponse } from '../messages.ts';
 import type { Call, ShardState } from '../shard-state.ts';
+import type { CommitEffect } from '../types.ts';
 import { initialPartitionCounts } from './added-partitions.ts';
-import { ownershipTest } from './eviction.ts';
 import type { OffsetKey } from './offset-store.ts';
-import { activeFenceOf, fenceAfterCommit, isAdminTool } from './reset-fence.ts';
+import { fenceAfterCommit, isAdminTool, staleCommitTest } from './reset-fence.ts';
 import { submitOffsets, type NewOffset } from './submit-offsets.ts';
 
 export type CommitCall = Call<OffsetCommitRequest, OffsetCommitResponse>;
@@ -24,7 +24,7 @@ const topicIdVersion = 10;
 const groupIdNotFoundVersion = 9;
 
 type RequestPartition = OffsetCommitRequestTopic['partitions'][number];
-type ResponsePartition = OffsetCommitResponse['topics'][number]['partitions'][number];
+type ResponsePartition = OffsetCommitResponse['topics'][number]['partitions'][number] & CommitEffect;
 
 /** A partition that has passed validation so far, with its entry in the response. */
 interface Accepted {
@@ -66,16 +66,12 @@ export function offsetCommit(state: ShardState, call: CommitCall, shardError: Er
 function withoutFenced(state: ShardState, { request, context }: CommitCall, accepted: readonly Accepted[]): readonly Accepted[] {
   const { groupId, memberId } = request;
   if (memberId === '' && isAdminTool(context.clientId)) return accepted;
-  let isOwned: ReturnType<typeof ownershipTest> | undefined;
+  const reasonOf = staleCommitTest(state, { groupId, memberId, isTransactional: false }, context);
   return accepted.filter(({ topic, topicId, partition: { partitionIndex: partition, committedOffset }, result }) => {
-    const fence = activeFenceOf(state, state.offsets.entry({ groupId, topic, partition })?.latest);
-    if (fence === undefined) return true;
-    if (memberId === '') {
-      if (!fence.isRead) result.errorCode = ErrorCode.UNKNOWN_MEMBER_ID;
-      return fence.isRead;
-    }
-    isOwned ??= ownershipTest(state.groups.active(groupId), memberId);
-    return fence.isRead && committedOffset >= fence.offset && isOwned({ topic, topicId, partition });
+    if (reasonOf({ topic, topicId, partition }, committedOffset) === null) return true;
+    if (memberId === '') result.errorCode = ErrorCode.UNKNOWN_MEMBER_ID;
+    else result.isIgnored = true;
+    return false;
   });
 }
 
@@ -134,9 +130,10 @@ function partitionsOf(accepted: readonly Accepted[]): CommittedPartition[] {
  * been committed since, for example on the client's new connection.
  */
 function writesOf(state: ShardState, accepted: readonly Accepted[], { request, context }: CommitCall): NewOffset[] {
-  const { groupId } = request;
+  const { groupId, memberId } = request;
+  const committer = { groupId, memberId, isTransactional: false };
   const { abandonedAtMs } = context;
-  const writes = new Map<string, NewOffset>();
+  const writes = new Map<string, NewOffset & { readonly result: ResponsePartition }>();
   const expireTimestampMs = request.retentionTimeMs === -1 ? -1 : state.wallMs + request.retentionTimeMs;
   const initialCountOf = initialPartitionCounts(state);
   let room = state.offsets.roomOf(groupId, state.limits);
@@ -145,8 +142,9 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], { request, c
     const key: OffsetKey = { groupId, topic, partition: partition.partitionIndex };
     const name = `${topic}-${key.partition}`;
     const entry = state.offsets.entry(key);
-    if (abandonedAtMs !== undefined && (entry?.latest?.commitTimestampMs ?? 0) > abandonedAtMs) continue;
-    if (metadata.length > state.config.offsetMetadataMaxBytes) {
+    if (abandonedAtMs !== undefined && (entry?.latest?.commitTimestampMs ?? 0) > abandonedAtMs) {
+      result.isIgnored = true;
+    } else if (metadata.length > state.config.offsetMetadataMaxBytes) {
       result.errorCode = ErrorCode.OFFSET_METADATA_TOO_LARGE;
     } else if (!writes.has(name) && entry === null && room-- <= 0) {
       state.onEvent({ kind: 'limit-reached', limit: limitTable.groupOffsets.key, groupId });
@@ -157,8 +155,11 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], { request, c
       const commitTimestampMs = commitTimestamp === -1 ? (abandonedAtMs ?? state.wallMs) : commitTimestamp;
       const initialPartitionCount = initialCountOf(key, topicId);
       const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId, initialPartitionCount };
-      const fence = request.memberId === '' ? undefined : fenceAfterCommit(state, entry?.latest, request.memberId, offset);
-      writes.set(name, { key, value: fence === undefined ? value : { ...value, fence } });
+      const fence = fenceAfterCommit(state, entry?.latest, committer, offset);
+      const repeated = writes.get(name);
+      if (repeated !== undefined) repeated.result.isIgnored = true;
+      result.replacedOffset = entry?.latest?.offset ?? null;
+      writes.set(name, { key, value: fence === undefined ? value : { ...value, fence }, result });
     }
   }
   return [...writes.values()];

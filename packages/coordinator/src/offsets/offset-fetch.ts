@@ -43,8 +43,7 @@ export function offsetFetch(state: ShardState, call: FetchCall): void {
   }
   const respond = (appendError: ErrorCode): void => {
     if (appendError !== ErrorCode.NONE) return reply(offsetFetchError(group, fetchErrorOf(appendError), context.apiVersion));
-    const fetcher = { memberId: group.memberId, clientId: context.clientId };
-    const response = withResumeOffsets(state, committedOffsets(state, group, context.apiVersion), fetcher);
+    const response = withResumeOffsets(state, committedOffsets(state, group, context.apiVersion), group, context.clientId);
     reply(request.requireStable ? withoutUnstable(state, response) : response);
   };
   liftFences(state, group, context.clientId, (liftError) => {

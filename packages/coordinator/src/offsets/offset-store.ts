@@ -33,14 +33,23 @@ export interface CommittedOffset {
 export interface ResetFence {
   /** The wall-clock time at which the fence expires. */
   readonly untilMs: number;
-  /** The offset that the reset has set. */
-  readonly offset: number;
-  /** Whether a member has fetched that offset. */
+  /** Whether a member has fetched the offset that the reset has set. */
   readonly isRead: boolean;
+  /**
+   * The half-open range of offsets that the reset has skipped. It is empty after a rewind, and once the owner has made progress.
+   * Below `jackdaw.version` 7 it starts at 0. A fence that 0.7.0 has stored has a range after a rewind too.
+   */
+  readonly skippedFrom: number;
+  readonly skippedTo: number;
   /** After a rewind, the newest offset that is known to come from the replay. Members resume there. Otherwise −1. */
   readonly resumeOffset: number;
   /** The member that committed last. It is not persisted, so after a failover, one more commit is needed to confirm progress. */
   readonly committer?: string;
+  /**
+   * A client that connected after this wall-clock time counts as not evicted. It is not persisted, because all clients reconnect
+   * after a failover. It is then `Infinity`.
+   */
+  readonly resetAtMs: number;
 }
 
 export interface OffsetKey {
@@ -301,12 +310,20 @@ function packOffsets({ topics }: GroupOffsets): string {
   return packer.finish();
 }
 
-function packFence(packer: Packer, { untilMs, offset, isRead, resumeOffset }: ResetFence): void {
-  packer.number(untilMs).number(offset).number(Number(isRead)).number(resumeOffset);
+function packFence(packer: Packer, { untilMs, isRead, skippedFrom, skippedTo, resumeOffset, resetAtMs }: ResetFence): void {
+  packer.number(untilMs).number(Number(isRead)).number(skippedFrom).number(skippedTo).number(resumeOffset);
+  packer.number(resetAtMs === Infinity ? 0 : resetAtMs);
 }
 
 function unpackFence(from: Unpacker): ResetFence {
-  return { untilMs: from.number(), offset: from.number(), isRead: from.number() === 1, resumeOffset: from.number() };
+  return {
+    untilMs: from.number(),
+    isRead: from.number() === 1,
+    skippedFrom: from.number(),
+    skippedTo: from.number(),
+    resumeOffset: from.number(),
+    resetAtMs: from.number() || Infinity,
+  };
 }
 
 function unpackOffsets(packed: string): GroupOffsets {

@@ -1,9 +1,10 @@
 /**
- * Protects the offsets of a live reset from commits that are based on the old position.
+ * Protects the offsets of a live reset from commits that are based on the old position (D27). In order of priority, the rules
+ * never skip a record, store what they acknowledge, and repeat little. Decision 0036 explains them.
  *
  * Eviction alone is not enough. A KIP-848 consumer rejoins on a background thread, so its application can commit the rest of an
- * old poll with a valid member epoch. So no member's commit is stored until a member has fetched the new offset. kafka-go sends
- * its last old commit even later, so from then on only the partition's owner may commit, and not below the new offset.
+ * old poll with a valid member epoch, and kafka-go sends its last old commit even later. `staleCommitTest` recognizes such
+ * commits, whether they are in a transaction or not.
  *
  * After a rewind, an old position is above the new offset, so it looks like a fast replay. Applications with a map of offsets
  * do commit such positions, but never change them. A member's commits therefore count as progress only once they have changed.
@@ -13,10 +14,12 @@
  * seek to offsets that they store elsewhere, and never fetch the group's.
  */
 import { ErrorCode } from '@jackdaw/protocol';
+import type { CommittedPartition } from '../group.ts';
 import type { OffsetFetchRequestGroup, OffsetFetchResponseGroup } from '../messages.ts';
 import type { ShardState } from '../shard-state.ts';
-import { consumersOf } from './eviction.ts';
-import type { CommittedOffset, OffsetKey, ResetFence } from './offset-store.ts';
+import type { RequestContext, StaleCommitReason } from '../types.ts';
+import { consumersOf, ownershipTest } from './eviction.ts';
+import type { CommittedOffset, ResetFence } from './offset-store.ts';
 import { submitOffsets, type NewOffset } from './submit-offsets.ts';
 
 interface Fetcher {
@@ -24,60 +27,139 @@ interface Fetcher {
   readonly clientId: string;
 }
 
+export interface Committer {
+  readonly groupId: string;
+  /** Empty if the commit names no member. */
+  readonly memberId: string;
+  readonly isTransactional: boolean;
+}
+
+export interface ProtectedOffset {
+  readonly topic: string;
+  readonly partition: number;
+  /** The wall-clock time at which the protection ends. */
+  readonly untilMs: number;
+  /** The offset at which a member would start. After a rewind, it can be below the committed offset. */
+  readonly resumeOffset: number;
+}
+
+type StoredOffset = CommittedOffset | null | undefined;
+
 /** Whether the client id is the default one of a tool that resets offsets. */
 export function isAdminTool(clientId: string): boolean {
   return clientId === 'jackdaw-console' || clientId === 'jackdaw-cli' || clientId.startsWith('adminclient-');
 }
 
-export function isFenced(state: ShardState, key: OffsetKey): boolean {
-  return hasFence(state, state.offsets.entry(key)?.latest);
-}
-
 /** Whether the offset comes from a live reset, and no member has fetched it yet. */
-export function hasFence(state: ShardState, value: CommittedOffset | null | undefined): boolean {
+export function hasFence(state: ShardState, value: StoredOffset): boolean {
   return activeFenceOf(state, value)?.isRead === false;
 }
 
-export function activeFenceOf({ wallMs }: ShardState, value: CommittedOffset | null | undefined): ResetFence | undefined {
+function activeFenceOf({ wallMs }: ShardState, value: StoredOffset): ResetFence | undefined {
   return value?.fence !== undefined && value.fence.untilMs > wallMs ? value.fence : undefined;
 }
 
-/** A retry of a rewind finds its own offset, so it is recognized by its fence. */
-export function newFence(
-  state: ShardState,
-  previous: CommittedOffset | null | undefined,
-  offset: number,
-  forMs: number,
-): ResetFence {
-  const isRewind = offset < (previous?.offset ?? Infinity) || (activeFenceOf(state, previous)?.resumeOffset ?? -1) >= 0;
-  return { untilMs: state.wallMs + forMs, offset, isRead: false, resumeOffset: isRewind ? offset : -1 };
+/** A reset keeps what an earlier fence still protects. That includes a retry, which finds its own offset. */
+export function newFence(state: ShardState, previous: StoredOffset, offset: number, forMs: number): ResetFence {
+  const earlier = activeFenceOf(state, previous);
+  const isRewind = offset < (previous?.offset ?? Infinity) || (earlier?.resumeOffset ?? -1) >= 0;
+  const oldOffset = earlier !== undefined && earlier.skippedTo > 0 ? earlier.skippedFrom : (previous?.offset ?? 0);
+  const isSkip = oldOffset < offset;
+  // Just after a failover, an evicted client may not have connected to this coordinator yet. Its commit shows that it has.
+  const isOwnerConnected =
+    earlier !== undefined && earlier.committer === undefined
+      ? earlier.resetAtMs !== Infinity
+      : (previous?.commitTimestampMs ?? -1) >= state.loadedAtMs;
+  return {
+    untilMs: state.wallMs + forMs,
+    isRead: false,
+    skippedFrom: isSkip && state.supportsSkippedRanges() ? Math.max(0, oldOffset) : 0,
+    skippedTo: isSkip ? offset : 0,
+    resumeOffset: isRewind ? offset : -1,
+    resetAtMs: isOwnerConnected ? state.wallMs : Infinity,
+  };
 }
 
-/** Returns the fence that a member's commit of `offset` carries on, if there is one. */
+/** Returns a test that gives the reason why a commit must not be stored, or null. It reports each stale commit as an event. */
+export function staleCommitTest(
+  state: ShardState,
+  { groupId, memberId, isTransactional }: Committer,
+  context: RequestContext,
+): (topicPartition: CommittedPartition, offset: number) => StaleCommitReason | null {
+  let isOwned: ReturnType<typeof ownershipTest> | undefined;
+  const reasonOf = (fence: ResetFence, topicPartition: CommittedPartition, offset: number): StaleCommitReason | null => {
+    // The first fetch rewrites an unread offset's record, and would thereby replace an offset in an open transaction.
+    if (!fence.isRead && (memberId === '' || isTransactional)) return 'unread';
+    if (memberId === '') return null;
+    isOwned ??= ownershipTest(state.groups.active(groupId), memberId);
+    const isOwner = isOwned(topicPartition);
+    const isSkipped = offset >= fence.skippedFrom && offset < fence.skippedTo;
+    const reason = !fence.isRead ? 'unread' : !isOwner ? 'not-owner' : isSkipped ? 'skipped' : null;
+    // An evicted client can reconnect too. The exceptions below therefore apply only where a mistake would repeat records.
+    if (reason === null || (fence.resumeOffset >= 0 && offset > fence.resumeOffset)) return reason;
+    const isNewClient = (context.connectedAtMs ?? -1) > fence.resetAtMs;
+    return isNewClient || (isOwner && context.isSeek?.() === true) ? null : reason;
+  };
+  return (topicPartition, offset) => {
+    const { topic, partition } = topicPartition;
+    const fence = activeFenceOf(state, state.offsets.entry({ groupId, topic, partition })?.latest);
+    const reason = fence === undefined ? null : reasonOf(fence, topicPartition, offset);
+    if (fence !== undefined && reason !== null) {
+      const { clientId } = context;
+      const outcome = isTransactional || memberId === '' ? 'rejected' : 'ignored';
+      const details = { topic, partition, offset, memberId, clientId, reason, outcome, protectedUntilMs: fence.untilMs } as const;
+      state.onEvent({ kind: 'stale-commit', groupId, ...details });
+    }
+    return reason;
+  };
+}
+
+/** Returns the fence that a stored commit carries on, if there is one. A commit without a member ends the protection. */
 export function fenceAfterCommit(
   state: ShardState,
-  previous: CommittedOffset | null | undefined,
-  committer: string,
+  previous: StoredOffset,
+  { memberId, isTransactional }: Committer,
   offset: number,
 ): ResetFence | undefined {
   const fence = activeFenceOf(state, previous);
-  if (fence === undefined || fence.resumeOffset < 0) return fence;
-  const isProgress = fence.committer === committer && offset !== previous?.offset;
-  return { ...fence, committer, resumeOffset: isProgress ? offset : Math.min(offset, fence.resumeOffset) };
+  if (fence === undefined || memberId === '') return undefined;
+  const hasMoved = offset !== previous?.offset;
+  // A member that resumed before a transaction's offset would write that transaction's output twice.
+  const isConfirmed = fence.resumeOffset >= 0 && (isTransactional || (fence.committer === memberId && hasMoved));
+  const resumeOffset = isConfirmed ? offset : Math.min(offset, fence.resumeOffset);
+  return { ...fence, ...(hasMoved && { skippedFrom: 0, skippedTo: 0 }), committer: memberId, resumeOffset };
 }
 
-/** Replaces the offsets that may come from the position before a rewind, if the fetcher is a member. */
+export function protectedOffsetsOf(state: ShardState, groupId: string): ProtectedOffset[] {
+  const found: ProtectedOffset[] = [];
+  for (const [topic, offsets] of state.offsets.topicsOf(groupId) ?? []) {
+    for (const [partition, { committed }] of offsets) {
+      const fence = activeFenceOf(state, committed);
+      if (committed === null || fence === undefined) continue;
+      const resumeOffset = fence.resumeOffset < 0 ? committed.offset : Math.min(committed.offset, fence.resumeOffset);
+      found.push({ topic, partition, untilMs: fence.untilMs, resumeOffset });
+    }
+  }
+  return found;
+}
+
+/**
+ * Replaces the offsets that may come from the position before a rewind, if the fetcher is a member. A consumer always names its
+ * partitions, so a request for all offsets comes from a tool, even if that has a member's client id.
+ */
 export function withResumeOffsets(
   state: ShardState,
   response: OffsetFetchResponseGroup,
-  fetcher: Fetcher,
+  { memberId, topics }: OffsetFetchRequestGroup,
+  clientId: string,
 ): OffsetFetchResponseGroup {
+  if (topics === null) return response;
   const stored = state.offsets.topicsOf(response.groupId);
   for (const { name, partitions } of response.topics) {
     for (const result of partitions) {
       const { resumeOffset = -1 } = activeFenceOf(state, stored?.get(name)?.get(result.partitionIndex)?.committed) ?? {};
       if (resumeOffset < 0 || resumeOffset >= result.committedOffset) continue;
-      if (!isMember(state, response.groupId, fetcher)) return response;
+      if (!isMember(state, response.groupId, { memberId, clientId })) return response;
       Object.assign(result, { committedOffset: resumeOffset, committedLeaderEpoch: -1, metadata: '' });
     }
   }

@@ -13,10 +13,10 @@ import type { TxnOffsetCommitRequest, TxnOffsetCommitResponse } from '../message
 import { offsetCommitRecord } from '../records.ts';
 import type { Reply } from '../shard-api.ts';
 import { type Call, createGroup, type ShardState } from '../shard-state.ts';
-import type { EndOfTransaction } from '../types.ts';
+import type { CommitEffect, EndOfTransaction } from '../types.ts';
 import { initialPartitionCounts } from './added-partitions.ts';
 import type { CommittedOffset, OffsetKey } from './offset-store.ts';
-import { isFenced } from './reset-fence.ts';
+import { fenceAfterCommit, staleCommitTest, type Committer } from './reset-fence.ts';
 import { lastInLog, type OpenTransaction, type TransactionalOffset } from './transactional-offsets.ts';
 
 export type TransactionalCommitCall = Call<TxnOffsetCommitRequest, TxnOffsetCommitResponse>;
@@ -26,7 +26,7 @@ const topicIdVersion = 6;
 const groupErrorsVersion = 6;
 
 type RequestPartition = TxnOffsetCommitRequest['topics'][number]['partitions'][number];
-type ResponsePartition = TxnOffsetCommitResponse['topics'][number]['partitions'][number];
+type ResponsePartition = TxnOffsetCommitResponse['topics'][number]['partitions'][number] & CommitEffect;
 
 interface Accepted {
   readonly key: OffsetKey;
@@ -40,7 +40,7 @@ export function transactionalCommit(state: ShardState, call: TransactionalCommit
   const initialCountOf = initialPartitionCounts(state);
   const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, call, response, initialCountOf));
   let error = shardError === ErrorCode.NONE ? validate(state, call, accepted) : shardError;
-  if (error === ErrorCode.NONE) error = liveResetErrorOf(state, request, accepted);
+  if (error === ErrorCode.NONE) error = liveResetErrorOf(state, call, accepted);
   for (const { result } of accepted) result.errorCode = error;
   const writes = error === ErrorCode.NONE ? rejectAboveLimit(state, request.groupId, accepted) : [];
   if (writes.length === 0) {
@@ -80,11 +80,22 @@ function acceptTopic(
       result.errorCode = ErrorCode.OFFSET_METADATA_TOO_LARGE;
     } else {
       const key = { groupId, topic: name, partition: partition.partitionIndex };
-      const value = valueOf(state, partition, topicId, initialCountOf(key, topicId));
-      accepted.push({ key, value: namesNoMember(state, call.request) ? { ...value, namesNoMember: true } : value, result });
+      const previous = state.offsets.entry(key)?.latest;
+      const fence = fenceAfterCommit(state, previous, committerOf(call.request), partition.committedOffset);
+      const value: CommittedOffset = {
+        ...valueOf(state, partition, topicId, initialCountOf(key, topicId)),
+        ...(fence !== undefined && { fence }),
+        ...(namesNoMember(state, call.request) && { namesNoMember: true }),
+      };
+      result.replacedOffset = previous?.offset ?? null;
+      accepted.push({ key, value, result });
     }
   }
   return accepted;
+}
+
+function committerOf({ groupId, memberId }: TxnOffsetCommitRequest): Committer {
+  return { groupId, memberId, isTransactional: true };
 }
 
 /** Whether the group has members, but the commit does not say which of them it is for. */
@@ -127,8 +138,14 @@ function validate(state: ShardState, { request, context }: TransactionalCommitCa
  * While a live reset waits for open transactions, others must retry. After the reset, a commit that is based on the old position
  * must abort its transaction.
  */
-function liveResetErrorOf(state: ShardState, request: TxnOffsetCommitRequest, accepted: readonly Accepted[]): ErrorCode {
-  if (accepted.some(({ key }) => isFenced(state, key))) return ErrorCode.ILLEGAL_GENERATION;
+function liveResetErrorOf(
+  state: ShardState,
+  { request, context }: TransactionalCommitCall,
+  accepted: readonly Accepted[],
+): ErrorCode {
+  const reasonOf = staleCommitTest(state, committerOf(request), context);
+  const hasStale = accepted.some(({ key, value: { topicId, offset } }) => reasonOf({ ...key, topicId }, offset) !== null);
+  if (hasStale) return ErrorCode.ILLEGAL_GENERATION;
   const held = state.liveResets.get(request.groupId)?.heldPartitions;
   if (held === undefined || state.transactions.hasProducer(request.producerId)) return ErrorCode.NONE;
   const isHeld = accepted.some(({ key }) => held.has(`${key.topic}-${key.partition}`));

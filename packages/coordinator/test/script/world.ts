@@ -47,6 +47,9 @@ export class World {
   config: GroupConfig = { ...defaultGroupConfig };
   addedPartitions: AddedPartitionsMode = 'from-start';
   supportsLiveResets = true;
+  supportsSkippedRanges = true;
+  /** Added to the context of every request. */
+  connection: Pick<RequestContext, 'connectedAtMs' | 'isSeek'> = {};
   limits: Limits | undefined;
   memory: StateMemory | undefined;
   readonly topicIds = new Map<string, string>();
@@ -92,6 +95,7 @@ export class World {
       config: this.config,
       addedPartitions: () => this.addedPartitions,
       supportsLiveResets: () => this.supportsLiveResets,
+      supportsSkippedRanges: () => this.supportsSkippedRanges,
       limits: this.limits,
       memory: this.memory,
       consumerConfigOf: () => this.consumerConfig,
@@ -116,7 +120,7 @@ export class World {
   }
 
   context(clientId: string, apiVersion: number): RequestContext {
-    return { ...this.now(), clientId, clientHost: '/10.0.0.1', apiVersion };
+    return { ...this.now(), ...this.connection, clientId, clientHost: '/10.0.0.1', apiVersion };
   }
 
   client(name: string): Client {

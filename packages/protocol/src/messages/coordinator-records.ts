@@ -73,11 +73,13 @@ export const offsetCommitValue = message(
     fencedUntil: tagged(ownTag + 2, since(4, int64)),
     /** Whether a transaction committed the offset without naming a member of its group. Written from `jackdaw.version` 6. */
     namesNoMember: tagged(ownTag + 3, since(4, boolean)),
-    /** The offset that the live reset has set, and whether a member has fetched it. Written together with `fencedUntil`. */
-    fenceOffset: tagged(ownTag + 4, since(4, int64)),
+    /** The end of the range that the live reset has skipped, and whether a member has fetched the new offset. */
+    skippedTo: tagged(ownTag + 4, since(4, int64)),
     isFenceRead: tagged(ownTag + 5, since(4, boolean)),
     /** After a rewind, the offset at which members resume until the fence expires. */
     resumeOffset: tagged(ownTag + 6, since(4, int64, -1)),
+    /** The start of the skipped range. Written from `jackdaw.version` 7. */
+    skippedFrom: tagged(ownTag + 7, since(4, int64)),
   },
 );
 export type OffsetCommitValue = Body<typeof offsetCommitValue>;

@@ -68,6 +68,8 @@ export const describeGroupLagResponse = message(
       /** Empty unless the request names the group. */
       partitions: array({ topic: string, partition: int32, ...lagFields }),
     }),
+    /** The named group's offsets that a live reset protects, with the offset at which a member would start. */
+    protectedOffsets: tagged(ownTag, array({ topic: string, partition: int32, untilMs: int64, resumeOffset: int64 })),
   },
 );
 export type DescribeGroupLagResponse = Body<typeof describeGroupLagResponse>;

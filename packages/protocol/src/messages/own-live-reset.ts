@@ -4,7 +4,7 @@
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { array, boolean, int16, int32, int64, message, nullable, string } from '../schema.ts';
+import { array, boolean, int16, int32, int64, message, nullable, ownTag, string, tagged } from '../schema.ts';
 
 const key = 20_095;
 
@@ -58,6 +58,8 @@ export const resetLiveOffsetsResponse = message(
     }),
     /** The subscribed partitions that would still have no offset. The request is rejected if there are any. */
     uncommitted: array({ topic: string, partition: int32 }),
+    /** The time until which the new offsets are protected from stale commits. It is 0 if none is, in a dry run, and in 0.7.0. */
+    protectedUntilMs: tagged(ownTag, int64),
   },
 );
 export type ResetLiveOffsetsResponse = Body<typeof resetLiveOffsetsResponse>;

@@ -42,6 +42,7 @@ export interface GroupServiceOptions extends RuntimeOptions {
   readonly config: GroupConfig;
   readonly addedPartitions?: () => AddedPartitionsMode;
   readonly supportsLiveResets?: () => boolean;
+  readonly supportsSkippedRanges?: () => boolean;
   /** If omitted, the default limits apply. */
   readonly limits?: Limits;
   /** If omitted, memory is not limited. */
@@ -167,6 +168,7 @@ export class GroupService implements Coordinator {
       config,
       addedPartitions: this.#options.addedPartitions,
       supportsLiveResets: this.#options.supportsLiveResets,
+      supportsSkippedRanges: this.#options.supportsSkippedRanges,
       limits: this.#options.limits,
       memory: this.#options.memory,
       consumerConfigOf,

@@ -131,6 +131,8 @@ export class Connection {
   requestCount = 0;
   /** Whether the broker closed the connection to free memory. */
   isEvicted = false;
+  /** The wall-clock time at which the client connected. */
+  readonly connectedAtMs: number;
   /** The wall-clock time at which the client closed the connection. */
   disconnectedAtMs: number | undefined;
   /** Set once the client is authenticated. */
@@ -192,6 +194,7 @@ export class Connection {
       ownsChunks: socket.sharesChunks !== true,
     });
     this.#lastActivityMs = options.clock.monotonicMs();
+    this.connectedAtMs = options.clock.wallMs();
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('drain', () => this.#startWaiting());

@@ -25,6 +25,8 @@ export interface AuditedCall {
   readonly grants?: RequestGrants | undefined;
   /** See `AuditTrail.record`. */
   readonly isRoutine?: boolean;
+  /** Defaults to true, except for a routine call. */
+  readonly logsAttempt?: boolean;
   readonly isSkipped?: (item: AuditItem) => boolean;
 }
 
@@ -58,7 +60,8 @@ export async function auditCall<Response>(
     if (items.push(item) > minSlicedItems && slices.isOver) await new Promise<void>(slices.next);
   }
   if (items.every((item) => call.isSkipped?.(item) === true)) return await execute();
-  if (!isDryRun(call) && call.isRoutine !== true) broker.audit.logAttempt(call.actor, actionOf(call), items);
+  if (!isDryRun(call) && call.isRoutine !== true && call.logsAttempt !== false)
+    broker.audit.logAttempt(call.actor, actionOf(call), items);
   const retryCount = broker.controller.retryCountOf(call.apiKey);
   let response: Response;
   try {

@@ -4,10 +4,12 @@
  * Every backward move is recorded, even by a group member or in a transaction. On the wire, a forward reset looks like any commit
  * of a consumer that uses `assign()`. Such a consumer keeps its connection, so the trail records each connection's first move in
  * a partition, as a routine event. Clients that are known to be admin tools have all of their commits without a member recorded.
+ *
+ * The coordinator reports which offsets it has stored and what they replaced, and the events say the same.
  */
-import { isAdminTool } from '@jackdaw/coordinator';
+import { isAdminTool, type CommitEffect } from '@jackdaw/coordinator';
 import { ErrorCode, zeroUuid, type OffsetCommitRequest, type OffsetCommitResponseDraft } from '@jackdaw/protocol';
-import { change, item, partitionName, type AuditedBroker, type AuditRule } from './audit-rule.ts';
+import { change, item, partitionName, type AuditedBroker, type AuditItem, type AuditRule } from './audit-rule.ts';
 
 /** The partitions that a connection has committed, by group and topic. */
 type Committed = Map<string, Map<string, Set<number>>>;
@@ -24,12 +26,15 @@ export interface AuditedCommit {
   readonly rule: AuditRule<unknown, OffsetCommitResponseDraft>;
   /** True if the commit may be a consumer's first. */
   readonly isRoutine: boolean;
+  readonly logsAttempt: boolean;
 }
 
 export class OffsetResets {
   readonly #isTransactional: boolean;
   #committed = new WeakMap<object, Committed>();
   #rememberedBytes = 0;
+  /** The connections whose commits a live reset has ignored. They may repeat them at every poll, which must not flood the log. */
+  readonly #ignored = new WeakSet<object>();
 
   constructor({ isTransactional }: { readonly isTransactional: boolean }) {
     this.#isTransactional = isTransactional;
@@ -58,6 +63,7 @@ export class OffsetResets {
     }
     if (!isTool && !hasBackwardMove && !hasFirstMove) return null;
     const remember = (topic: string, partition: number): void => this.#remember(connection, groupId, topic, partition);
+    const ignored = this.#ignored;
     const rule: AuditedCommit['rule'] = {
       *items() {
         for (const topic of topics) {
@@ -72,14 +78,18 @@ export class OffsetResets {
       *results(response) {
         for (const topic of response.topics) {
           const name = nameOf(topic);
-          for (const { partitionIndex, errorCode } of topic.partitions) {
+          for (const result of topic.partitions) {
+            const { partitionIndex, errorCode, isIgnored, replacedOffset }: typeof result & CommitEffect = result;
+            if (isIgnored === true) ignored.add(connection);
             if (errorCode === ErrorCode.NONE && !isTool && !isConsumer) remember(name, partitionIndex);
-            yield { key: partitionName(name, partitionIndex), errorCode };
+            const actual = (requested: AuditItem): AuditItem[] =>
+              isIgnored === true ? [] : [replacing(requested, replacedOffset)];
+            yield { key: partitionName(name, partitionIndex), errorCode, actual };
           }
         }
       },
     };
-    return { rule, isRoutine: !isTool && !hasBackwardMove };
+    return { rule, isRoutine: !isTool && !hasBackwardMove, logsAttempt: !isConsumer || !ignored.has(connection) };
   }
 
   #remember(connection: object, groupId: string, topic: string, partition: number): void {
@@ -94,4 +104,10 @@ export class OffsetResets {
     this.#rememberedBytes += partitionBytes + (partitions.size === 0 ? 2 * collectionBytes + groupId.length + topic.length : 0);
     this.#committed.set(connection, byGroup.set(groupId, byTopic.set(topic, partitions.add(partition))));
   }
+}
+
+/** Corrects an item's old offset, because another commit may have been stored while this one waited for its turn. */
+function replacing(requested: AuditItem, replacedOffset: CommitEffect['replacedOffset']): AuditItem {
+  if (replacedOffset === undefined) return requested;
+  return { ...requested, changes: requested.changes.map((one) => change(one.name, replacedOffset, one.new)) };
 }

@@ -14,7 +14,7 @@ const consumerGroupStates = ['Empty', 'Assigning', 'Reconciling', 'Stable', 'Dea
 const streamsGroupStates = ['Empty', 'NotReady', 'Assigning', 'Reconciling', 'Stable', 'Dead'];
 const classicGroupStates = ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead'];
 
-export function groupFamilies({ groups, clock }: BrokerServices, { loadTimes }: Coordinators): Family[] {
+export function groupFamilies({ groups, clock }: BrokerServices, { loadTimes, staleCommits }: Coordinators): Family[] {
   const nowMs = clock.monotonicMs();
   const shards = Array.from(groups.shards(), (shard) => shard.counts());
   const all = countOf(shards.map((counts) => counts.groupsByState));
@@ -55,6 +55,9 @@ export function groupFamilies({ groups, clock }: BrokerServices, { loadTimes }: 
       `${groupMetrics}streams_group_rebalance_rate`,
       'Rebalances of streams groups per second',
       () => streamsRebalances.perSecond,
+    ),
+    counter('jackdaw_group_stale_commits_total', 'Offsets that were not stored because of a live reset, by outcome', () =>
+      Object.entries(staleCommits).map(([outcome, value]) => ({ labels: { outcome }, value })),
     ),
     ...loadFamilies('group', loadTimes.groups, nowMs),
   ];

@@ -373,6 +373,13 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onGroup(event: GroupEvent, partition: number): void {
+    if (event.kind === 'stale-commit') {
+      const { kind, protectedUntilMs, ...details } = event;
+      if (!this.#shouldLog(`${kind} ${event.outcome} ${event.groupId}`)) return;
+      const protectedUntil = new Date(protectedUntilMs).toISOString();
+      this.#loggers.of('groups').warn({ ...details, protectedUntil }, `group: commit ${event.outcome} after a live reset`);
+      return;
+    }
     const { kind, ...fields } = event;
     const line = `group: ${kind.replaceAll('-', ' ')}`;
     const isRoutine = kind === 'offsets-committed' || kind === 'group-removed' || kind === 'offsets-expired';

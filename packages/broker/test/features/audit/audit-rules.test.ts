@@ -142,6 +142,24 @@ test("a member's or a transaction's commit is recorded only where it moves an of
   }
 });
 
+test('the trail has what the coordinator stored, and ignored commits do not flood the log', async () => {
+  const { broker, events, lines } = auditedBroker(() => 500);
+  let effect: object = { isIgnored: true };
+  const respond = () => ({ topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, errorCode: 0, ...effect }] }] });
+  const { handle } = audited({ ...handlerOf(ApiKey.OffsetCommit), handle: respond });
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 100 }] }];
+  const context = contextOf(8, { clientId: 'app' });
+  const commit = (): unknown => handle(broker, { groupId: 'billing', generationIdOrMemberEpoch: 3, topics }, context);
+  for (let i = 0; i < 5; i++) await commit();
+  assert.deepEqual([events(), lines.length], [[], 1]);
+  effect = { replacedOffset: 520 };
+  await commit();
+  assert.deepEqual(
+    events().map(({ changes }) => changes),
+    [[{ name: 'orders-0', old: '520', new: '100' }]],
+  );
+});
+
 test('every backward move is recorded, however many first commits the client has sent', async () => {
   const { broker, events } = auditedBroker(() => 5);
   const response = { topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, errorCode: 0 }] }] };

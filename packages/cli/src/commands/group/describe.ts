@@ -6,6 +6,7 @@ import {
   describeProcessors,
   listGroups,
   partitionKey,
+  protectedOffsetsText,
   type Cluster,
   type GroupLag,
   type LagOptions,
@@ -187,6 +188,7 @@ async function printViews(context: Context, views: readonly GroupView[], { aspec
   if (aspect === 'offsets') {
     await out.listing({ ...offsetsListing(views, lags), whenEmpty });
     for (const view of views) reportUncommitted(context, view);
+    for (const view of views) reportProtection(context, view);
     for (const lag of lags.values()) {
       if (lag.mayOmitTopics) {
         out.note(
@@ -230,6 +232,15 @@ function reportUncommitted({ out }: Context, { group, rows, coverage }: GroupVie
     `${group.groupId} has no committed offset for ${named}, so all ${names.length === 1 ? 'its' : 'their'} records ` +
       'count as lag',
   );
+}
+
+function reportProtection({ out }: Context, { group, rows, measured }: GroupView): void {
+  const committed = new Map(rows.map((row) => [partitionKey(row.topic, row.partition), row.currentOffset]));
+  const texts = protectedOffsetsText(
+    measured?.protectedOffsets ?? [],
+    ({ topic, partition }) => committed.get(partitionKey(topic, partition)) ?? null,
+  );
+  for (const text of texts) out.note(`${group.groupId}: ${text}`);
 }
 
 type OffsetRow = GroupRow & Pick<LagStatus, 'lagSeconds' | 'warnings'>;
@@ -280,6 +291,7 @@ function offsetsListing(views: readonly GroupView[], lags: ReadonlyMap<string, G
       totalLag: totalLagOf(rows, lags.get(group.groupId)),
       ...lagFieldsOf(lags.get(group.groupId)),
       ...coverage,
+      protectedOffsets: lags.get(group.groupId)?.protectedOffsets ?? [],
     })),
   };
 }

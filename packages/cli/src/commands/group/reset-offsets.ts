@@ -26,9 +26,9 @@ import {
   applicableSettings,
   liveOption,
   liveSettingsOf,
+  reportEffects,
   reportOwners,
   uncommittedOption,
-  warnOfEffects,
 } from '../../live-reset.ts';
 import { reportFailures } from '../../outcomes.ts';
 import { expectWritten } from '../../output/stdout.ts';
@@ -97,8 +97,10 @@ export const command = defineCommand({
     }
     if (plan.length === 0) return exitCodes.done;
     const changes = plan.map(({ topic, partition, newOffset: offset }) => ({ topic, partition, offset }));
-    if (live !== null)
-      warnOfEffects(context.out, await resetLiveOffsets(cluster, group, changes, { ...live, validateOnly: true }));
+    if (live !== null) {
+      const preview = await resetLiveOffsets(cluster, group, changes, { ...live, validateOnly: true });
+      reportEffects(context.out, preview, { isDryRun: !args.execute });
+    }
     if (!args.execute) {
       if (!args.export) context.out.note('nothing was changed; add --execute to apply the reset');
       return exitCodes.done;

@@ -40,7 +40,7 @@ import {
   liveSettingsOf,
   reportOwners,
   uncommittedOption,
-  warnOfEffects,
+  reportEffects,
 } from '../../live-reset.ts';
 import type { Output } from '../../output/output.ts';
 import { offerUndo } from '../../reset-notes.ts';
@@ -93,7 +93,7 @@ export const command = defineCommand({
     await decoder.decode(records);
     const preview =
       live && (await applyLiveSkip(cluster, groupId, position, records, { ...live, copier: null, validateOnly: true }));
-    if (preview !== null) warnOfEffects(out, preview);
+    if (preview !== null) reportEffects(out, preview, { isDryRun: !execute });
     const apply = async (send: RecordCopier['send']): Promise<LiveReset | null> => {
       const copier = copyTo === undefined ? null : { topic: copyTo, send };
       if (live !== null) return applyLiveSkip(cluster, groupId, position, records, { ...live, copier });

@@ -62,7 +62,11 @@ export const describeGroupLagHandler = defineHandler({
         mayOmitTopics: false,
         partitions: [],
       };
-      return respond(ErrorCode.NONE, [measured === null ? unknown : describe(measured, trend, visibility, true)]);
+      const group = measured === null ? unknown : describe(measured, trend, visibility, true);
+      const protectedOffsets = shard
+        .protectedOffsetsOf(groupId, broker.groups.now())
+        .filter((one) => visibility.isCounted(one.topic));
+      return { ...respond(ErrorCode.NONE, [group]), protectedOffsets };
     }
     await lag.refresh();
     const groups: Group[] = [];
