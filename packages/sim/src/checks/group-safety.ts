@@ -13,7 +13,7 @@ import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { fail } from './check.ts';
 import type { GhostPartition, GhostPartitions } from './ghost-partition.ts';
 import { hashStart, mixBytes, mixText } from './hash.ts';
-import { assignedGroup, shareGroup } from '../workload/plan.ts';
+import { assignedGroup, resetGroupPrefix, shareGroup } from '../workload/plan.ts';
 import type { Family, LiveNode } from './watch.ts';
 
 type Shard = BrokerServices['groups'] extends { shards(): Iterable<infer S> } ? S : never;
@@ -59,8 +59,8 @@ export class GroupSafety implements Family {
     let count = 0;
     for (const group of shard.groups()) {
       // These groups receive assignments through heartbeats, and are checked on the client side (workload/assigned-owners.ts,
-      // share-book.ts).
-      if (group.groupId === assignedGroup || group.groupId === shareGroup) continue;
+      // share-book.ts, live-resets.ts).
+      if (group.groupId === assignedGroup || group.groupId === shareGroup || group.groupId.startsWith(resetGroupPrefix)) continue;
       count++;
       const seen = groups.get(group.groupId);
       if (seen !== undefined && seen.state === group.state && seen.generationId === group.generationId) continue;

@@ -88,6 +88,30 @@ export const consumerGroupIsolation: Scenario = {
   draw: scripted(partedCoordinators),
 };
 
+export const liveResets: Scenario = {
+  name: 'groups/live-resets',
+  reaches: [
+    'workload: a seek after a live reset is stored',
+    'workload: a stale map rejoins after a live reset',
+    'workload: a stale transaction after a live reset is aborted',
+  ],
+  draw: scripted((prng) => ({
+    faults: faultsOf(
+      prng,
+      [1_000, 2_000, 3_000].map((atMs) => [pick(prng, ['kill', 'stop'] as const), 'coordinator', atMs, atMs + 500, 300] as const),
+    ),
+    settings: {
+      ...fastFailover,
+      ...redundant,
+      'group.consumer.assignment.interval.ms': '0',
+      'offsets.topic.num.partitions': '2',
+    },
+    topics: topicsOf(prng, 3),
+    workload: { ...members(prng), assignedMembers: 0, hasLiveResets: true, maxRecords: 20 },
+    isAlone: true,
+  })),
+};
+
 export const streamsGroupKills: Scenario = {
   name: 'groups/streams-kills',
   reaches: ['fault: the coordinator of an assigned group dies in a rebalance'],

@@ -86,6 +86,7 @@ const table: readonly (readonly [weight: number, scenario: Scenario])[] = [
   [1, groups.consumerGroupKills],
   [1, groups.consumerGroupClockJumps],
   [1, groups.consumerGroupIsolation],
+  [2, groups.liveResets],
   [1, groups.streamsGroupKills],
   [1, groups.streamsGroupClockJumps],
   [1, groups.streamsGroupIsolation],

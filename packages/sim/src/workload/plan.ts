@@ -22,6 +22,8 @@ export interface WorkloadPlan {
   readonly roughMembers: number;
   /** The number of members in the KIP-848 consumer group. Its topics are created, expanded and deleted during the run. */
   readonly assignedMembers?: number;
+  /** Whether an operator resets running groups, whose members then send old positions and seek. */
+  readonly hasLiveResets?: boolean;
   /** The number of processes in the streams group. A run has either this group or the KIP-848 consumer group. */
   readonly streamsProcesses?: number;
   /** The number of consumers in the share group. The group subscribes to all topics in the run's plan. */
@@ -159,6 +161,8 @@ export const uncleanPrefix = 'unclean-';
 export const tenantTopic = 'phoenix';
 /** The id of the KIP-848 consumer group, or of the streams group. */
 export const assignedGroup = 'the-assigned-group';
+/** The start of the ids of the KIP-848 groups that are reset while they run. */
+export const resetGroupPrefix = 'reset-group-';
 export const shareGroup = 'the-share-group';
 /** The topic that only guests use. */
 export const guestTopic = 'guests';

@@ -19,6 +19,7 @@ import { startObservers } from './observers.ts';
 import { fetchLogBounds, startFinalRead, startReaders } from './readers.ts';
 import { LaterWorkload } from './later.ts';
 import { startLedger } from './ledger.ts';
+import { LiveResets } from './live-resets.ts';
 import { startMover } from './mover.ts';
 import { hasTransactions } from './plan.ts';
 import type { Recorder } from './recorder.ts';
@@ -44,6 +45,7 @@ const lossyConfigs: readonly string[] = ['retention.ms', 'retention.bytes', 'cle
 export class SimWorkload {
   readonly #context: WorkloadContext;
   readonly #later: LaterWorkload;
+  readonly #liveResets = new LiveResets();
   readonly #promises: WritePromises | null;
   #isFinalReadBegun = false;
 
@@ -63,7 +65,7 @@ export class SimWorkload {
 
   /** The checks that depend on the workload's own state. */
   get checks(): readonly Check[] {
-    return this.#promises === null ? this.#later.checks : [...this.#later.checks, this.#promises];
+    return [...this.#later.checks, this.#liveResets, ...(this.#promises === null ? [] : [this.#promises])];
   }
 
   /** Starts the clients. The topics in the run's plan must already exist. */
@@ -99,6 +101,7 @@ export class SimWorkload {
     if (!mayLose(context.plan)) {
       startTransactors(context);
       startCopiers(context);
+      this.#liveResets.start(context);
     }
     this.#startCloser();
   }
