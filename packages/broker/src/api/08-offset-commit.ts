@@ -14,6 +14,7 @@ import { naming } from './dispatch/access-rules.ts';
 import { coordinatorContext } from './shared/group-requests.ts';
 import { defineHandler } from './dispatch/handler.ts';
 import { topicNameOf } from '../core/replica/topic-lookup.ts';
+import { isKafkajsSeek } from '../core/workarounds/kafkajs-seeks.ts';
 import { checkGroupGrowth } from './shared/state-growth.ts';
 
 /**
@@ -36,6 +37,7 @@ export const offsetCommitHandler = defineHandler({
       ...coordinatorContext(broker, context),
       abandonedAtMs: context.connection.disconnectedAtMs,
       connectedAtMs: context.version >= firstVersionWithLastingConnection ? context.connection.connectedAtMs : undefined,
+      isSeek: () => isKafkajsSeek(broker.workarounds.switches, context.connection, context.version),
     });
   },
   errorResponse: (request, { errorCode }) => offsetCommitError(request, errorCode),

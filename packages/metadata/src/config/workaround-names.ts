@@ -5,6 +5,8 @@ export const workaroundNames = [
   'kafkajs-generation',
   'kafkajs-loading',
   'kafkajs-metadata',
+  'kafkajs-seek',
+  'kafka-go-batches',
   'platformatic-sessions',
   'platformatic-listing',
   'platformatic-redirect',

@@ -19,6 +19,7 @@ const kafkajsVersions: ReadonlyMap<number, number> = new Map([
   [ApiKey.ApiVersions, 2],
   [ApiKey.Fetch, 11],
   [ApiKey.Metadata, 6],
+  [ApiKey.OffsetCommit, 5],
   [ApiKey.JoinGroup, 5],
   [ApiKey.SyncGroup, 3],
 ]);
@@ -43,6 +44,11 @@ export function isKafkajs({ apiVersionsVersion }: ClientTraits, apiKey: number, 
   return (
     apiVersionsVersion === null || (apiKey !== ApiKey.Fetch && apiVersionsVersion === kafkajsVersions.get(ApiKey.ApiVersions))
   );
+}
+
+/** kafka-go's reader sends ApiVersions v0 on each connection. Other clients that stop at Fetch v10 send a newer one, or none. */
+export function isKafkaGoFetch({ apiVersionsVersion }: ClientTraits, version: number): boolean {
+  return apiVersionsVersion === 0 && version === 10;
 }
 
 export function isPlatformatic({ clientSoftware, apiVersionsVersion }: ClientTraits, apiKey: number, version: number): boolean {
