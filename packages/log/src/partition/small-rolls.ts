@@ -23,7 +23,7 @@ const dayMs = 86_400_000;
 /** An active segment that is due to roll. */
 export interface DueRoll {
   readonly sizeBytes: number;
-  /** The wall-clock time since the segment was created, which record timestamps cannot affect. */
+  /** The wall-clock time since the segment was created, which record timestamps can affect only at a restart. */
   readonly ageMs: number;
   /** The number of segments and producers in its log. */
   readonly segmentCount: number;
