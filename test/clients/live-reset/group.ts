@@ -1,4 +1,4 @@
-/** Runs the two members of a group, restarts those that exit, and collects what they print. */
+/** Runs the members of a group, restarts those that exit, and collects what they print. */
 import { TestProcess } from '@jackdaw/harness';
 import type { Command } from '../matrix/client.ts';
 
@@ -14,9 +14,9 @@ export class Group {
   readonly #members = new Map<number, TestProcess>();
   #isStopped = false;
 
-  constructor(id: string, command: Command) {
+  constructor(id: string, command: Command, members: readonly number[] = [1, 2]) {
     this.id = id;
-    for (const member of [1, 2]) this.#start(member, command);
+    for (const member of members) this.#start(member, command);
   }
 
   get errorOutput(): string {
