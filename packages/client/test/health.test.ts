@@ -28,6 +28,7 @@ function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport>
       symptoms: [],
       peers: [],
       sharedAddresses: [],
+      damage: [],
       ...changes[nodeId - 1],
     };
     return changes[nodeId - 1] === null ? [] : [[nodeId, report] as const];
@@ -86,6 +87,12 @@ test('each problem has one finding, with its impact and the symptom first', () =
     [withReports({ directories: [{ ...directory, isFailed: true }] }), /^failed_disk degraded: Log directory \/data on broker 1/],
     [withReports({ directories: [{ ...directory, isFull: true, freeBytes: 0 }] }), /^full_disk unavailable: Broker 1 cannot/],
     [withReports({ directories: [directory, { ...directory, freeBytes: 9 }] }), /^low_disk warning: Broker 1 has 9 % free/],
+    [
+      withReports({ damage: [{ outcome: 'lost', foundMs: 0, count: 3, names: ['t-0', '/data/x'] }] }),
+      /^damaged_data warning: Broker 1 found damaged data in t-0, \/data\/x and 1 more at 1970.*; this broker has lost records/,
+    ],
+    [withReports({ damage: [{ outcome: 'repaired', foundMs: 0, count: 1, names: [] }] }), / in 1 partition .*; it was repaired/],
+    [withReports({ damage: [{ outcome: 'newer', foundMs: 0, count: 2, names: [] }] }), / in 2 partitions .*; it is unknown/],
     [withReports({ symptoms: [storageErrors] }), /^failing_requests unavailable: Writes .* KAFKA_STORAGE_ERROR .*\(t\)/],
     [withReports({ symptoms: [{ ...storageErrors, isBrokerFault: false }] }), /^failing_requests warning:/],
     [

@@ -26,6 +26,7 @@ const empty: DescribeHealthResponse = {
   symptoms: [],
   peers: [],
   sharedAddresses: [],
+  damage: [],
 };
 
 export const describeHealthHandler = defineHandler({

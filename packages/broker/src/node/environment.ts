@@ -23,6 +23,7 @@ import { GenerationFence } from '../core/quorum/generation-fence.ts';
 import type { SettledNode } from '../core/quorum/join-cluster.ts';
 import { TrafficCounters } from '../core/replica/traffic-counters.ts';
 import { BrokerSecurity } from '../core/security/broker-security.ts';
+import { RecentDamage } from '../core/storage/recent-damage.ts';
 import { TimerWheel } from '../runtime/time/timer-wheel.ts';
 import type { StartOptions } from './started-broker.ts';
 import { AuditTrail } from '../core/security/audit-trail.ts';
@@ -59,6 +60,7 @@ export class NodeEnvironment {
   readonly incarnationId: string;
   readonly loggers: Loggers;
   readonly log: BrokerLog;
+  readonly damage: RecentDamage;
   readonly audit: AuditTrail;
   readonly timers: TimerWheel;
   readonly limits: Limits;
@@ -97,7 +99,8 @@ export class NodeEnvironment {
       timers: this.timers,
       logger: config.view.boolean('jackdaw.audit.log.enable') ? this.loggers.audit : null,
     });
-    this.log = new BrokerLog(this.loggers, { clock, timers: scheduler, loop: platform.loop }, this.audit);
+    this.damage = new RecentDamage(clock);
+    this.log = new BrokerLog(this.loggers, { clock, timers: scheduler, loop: platform.loop }, this.audit, this.damage);
     this.security = new BrokerSecurity(config, platform, this.log);
     const secured = this.security.platform;
     this.volumes = new VolumeGuard(platform.fs);

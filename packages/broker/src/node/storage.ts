@@ -41,6 +41,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
     platform,
     log,
     volumes: environment.volumes,
+    damage: environment.damage,
     producerMemory: environment.producerMemory,
     stalledMs: (directory) => environment.disks.stalledMs(directory),
     onDurable: (partitionLog) => void events.emit('durable', partitionLog),

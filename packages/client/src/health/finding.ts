@@ -23,6 +23,7 @@ export type FindingKind =
   | 'failed_disk'
   | 'full_disk'
   | 'low_disk'
+  | 'damaged_data'
   | 'compaction_behind'
   | 'wrong_clock'
   | 'wrong_address'

@@ -1,6 +1,7 @@
 /** Judges the health of a cluster from a survey. The CLI, the console, /health/settled and the metrics share these rules. */
 import { addressFindings } from './address-rules.ts';
 import { clockFindings } from './clock-rules.ts';
+import { damageFindings } from './damage-rules.ts';
 import { brokersNamed, failedDiskRemedy, partitionsHave, type HealthFinding, type HealthImpact } from './finding.ts';
 import type { PartitionProblems } from './partition-problems.ts';
 import { sickBrokerRemedy, sickBrokerText } from './sick-broker-text.ts';
@@ -29,6 +30,7 @@ export function assessHealth(facts: HealthFacts): HealthFinding[] {
     ...partitionFindings(facts),
     ...nodeFindings(facts),
     ...[...directoriesOf(facts)].flatMap(([nodeId, directories]) => directories.flatMap((one) => diskFindings(nodeId, one))),
+    ...damageFindings(reports),
   ];
   return findings.sort((a, b) => impacts.indexOf(a.impact) - impacts.indexOf(b.impact));
 }

@@ -1,7 +1,7 @@
 /** DescribeHealth, which is Jackdaw-specific: one node's identity, the state of its disks, and what its clients experience. */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
-import { array, boolean, int16, int32, int64, message, string } from '../schema.ts';
+import { array, boolean, int16, int32, int64, message, string, tagged } from '../schema.ts';
 
 const key = 20_051;
 
@@ -62,6 +62,20 @@ export const describeHealthResponse = message(
     }),
     /** The client addresses that a running broker with a higher id advertises too. */
     sharedAddresses: array({ nodeId: int32, listener: string, address: string }),
+    /** The damage that the node has found on its disks in the last hour, by outcome. Empty before release 0.8.0. */
+    damage: tagged(
+      0,
+      array({
+        /** `lost`, `unknown` or `repaired`. A newer release may add more. */
+        outcome: string,
+        /** The time of the latest damage. */
+        foundMs: int64,
+        /** The number of damaged partitions and other files. */
+        count: int32,
+        /** A few of them: files by their paths, and the partitions of the topics that the user may describe. */
+        names: array(string),
+      }),
+    ),
   },
 );
 export type DescribeHealthResponse = Body<typeof describeHealthResponse>;

@@ -29,10 +29,14 @@ import { activeSegmentLimits, idleSegmentLimit } from '../../runtime/platform/de
 import { memoryLimitOf, type Platform } from '../../runtime/platform/platform.ts';
 import type { Notices } from '../../runtime/logging/notices.ts';
 import { forgetLastRegistration, wasRegisteredHere } from '../quorum/last-registration.ts';
+import type { PartitionName } from '../replica/replica-events.ts';
+import type { RecentDamage } from './recent-damage.ts';
 
 export interface OpenLogsOptions {
   readonly platform: Platform;
   readonly log: Notices;
+  /** Receives the damage for the health report. A restore has none. */
+  readonly damage?: RecentDamage;
   /** The pool that counts the state of producers. A restore has none. */
   readonly producerMemory?: ProducerMemory;
   /** The guard that the platform's file system belongs to. A restore has none. */
@@ -66,9 +70,11 @@ export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): 
     );
   for (const { directory, error } of manager.unreadable)
     options.log.error(error, 'a partition could not be opened', { directory });
-  for (const directory of manager.missing)
+  for (const directory of manager.missing) {
     options.log.warn({ directory }, 'a partition is missing from the disk: this broker must catch up before it can lead');
-  for (const log of manager.logs()) reportRecovery(options.log, log);
+    options.damage?.onDamagedFile(directory, partitionOf(directory, config), 'lost');
+  }
+  for (const log of manager.logs()) reportRecovery(log, config, options);
   reportRewrite(options.log, manager);
   // A whole partition is missing, which a later startup might not notice. Forget the last registration, so that the controller
   // cannot take this broker's logs for complete.
@@ -108,11 +114,13 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     processes,
     newUuid: () => uuidOf(random.bytes(uuidBytes)),
     onDamage: () => forgetLastRegistration(fs, config.logDirs),
-    onDamagedFile: ({ path, problem, consequence }) =>
-      options.log.warn({ ...partitionOf(path, config), file: path }, `a file on disk is corrupt: ${problem}; ${consequence}`),
+    onDamagedFile: ({ path, problem, consequence, outcome = 'unknown' }) => {
+      options.log.warn({ ...logFieldsOf(path, config), file: path }, `a file on disk is corrupt: ${problem}; ${consequence}`);
+      options.damage?.onDamagedFile(path, partitionOf(path, config), outcome);
+    },
     onConflictingLogs: ({ kept, stray }) =>
       options.log.warn(
-        { ...partitionOf(kept.directory, config), kept, stray },
+        { ...logFieldsOf(kept.directory, config), kept, stray },
         'two log directories hold different records of one partition, as after a start without one of the disks: the more ' +
           'recent log is used, and the records in the -stray directory are not served',
       ),
@@ -148,12 +156,17 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
 }
 
 /** Returns the log fields that name the partition to which a path belongs, if any. */
-function partitionOf(path: string, { logDirs }: BrokerConfig): { topic?: string; partition?: number } {
+function logFieldsOf(path: string, config: BrokerConfig): { topic?: string; partition?: number } {
+  const found = partitionOf(path, config);
+  return found === null ? {} : { topic: found.topicName, partition: found.partition };
+}
+
+function partitionOf(path: string, { logDirs }: BrokerConfig): PartitionName | null {
   for (const directory of logDirs) {
     const parsed = parsePartitionDirectory(relative(directory, path).split(sep)[0] ?? '');
-    if (parsed !== null) return { topic: parsed.topicName, partition: parsed.partition };
+    if (parsed !== null) return parsed;
   }
-  return {};
+  return null;
 }
 
 /** Returns the cluster id from the config, the directories or the voter list, in that order. Null means generate one. */
@@ -190,7 +203,11 @@ function configsAtStart(config: BrokerConfig, mayBeOfKafka: boolean): (topicName
   return (topicName) => (topicName === offsetsTopic ? offsets : ordinary);
 }
 
-function reportRecovery(log: Notices, { name, directory, recovery }: PartitionLog): void {
+function reportRecovery(
+  { name, directory, recovery }: PartitionLog,
+  config: BrokerConfig,
+  { log, damage }: OpenLogsOptions,
+): void {
   const { truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle, kept } = recovery;
   if (kept !== null) {
     const batches = `${kept.batchCount} intact batch(es) at offsets ${kept.firstOffset}-${kept.lastOffset}`;
@@ -201,6 +218,8 @@ function reportRecovery(log: Notices, { name, directory, recovery }: PartitionLo
   const isDamaged = lostDurableRecords || wasCutInTheMiddle;
   const what = isDamaged ? 'log was corrupt on disk: truncated before the corruption' : 'log recovered after an unclean shutdown';
   log.warn({ partition: name, directory, truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle }, what);
+  const partition = isDamaged ? partitionOf(directory, config) : null;
+  if (partition !== null) damage?.onDamagedLog(partition, lostDurableRecords ? 'lost' : 'unknown');
 }
 
 function reportRewrite(log: Notices, manager: LogManager): void {

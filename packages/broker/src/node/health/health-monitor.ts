@@ -4,6 +4,8 @@
  */
 import { surveyHealth, type HealthSurvey, type NodeReport } from '@jackdaw/client';
 import type { LogManager } from '@jackdaw/log';
+import type { PartitionName } from '../../core/replica/replica-events.ts';
+import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
 import type { Maintenance } from '../../core/storage/maintenance.ts';
 import type { SicknessWatch } from '../sickness-watch.ts';
 import { checkAddresses, type AddressCheck } from './address-check.ts';
@@ -13,6 +15,7 @@ import type { RequestOutcomes } from './request-outcomes.ts';
 
 export interface HealthMonitorParts extends PeerSourceParts {
   readonly logManager: LogManager;
+  readonly replica: { readonly replicas: Pick<ReplicaManager, 'get'> };
   readonly sickness: SicknessWatch;
   readonly outcomes: RequestOutcomes;
   readonly maintenance: Pick<Maintenance, 'cleaner'>;
@@ -50,6 +53,7 @@ export class HealthMonitor {
       ],
       peers: [],
       sharedAddresses: [],
+      damage: environment.damage.summaries({ mayName, isInSync: (partition) => this.#isInSync(partition) }),
     };
   }
 
@@ -98,6 +102,12 @@ export class HealthMonitor {
     } finally {
       source.close();
     }
+  }
+
+  #isInSync({ topicName, partition }: PartitionName): boolean {
+    const { environment } = this.#parts;
+    const replica = this.#parts.replica.replicas.get(topicName, partition);
+    return replica?.damagedFrom === null && replica.desired.state.isr.includes(environment.config.nodeId);
   }
 
   #directories(): NodeReport['directories'] {

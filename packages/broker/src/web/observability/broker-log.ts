@@ -23,6 +23,7 @@ import type { ReplicaEvents } from '../../core/replica/replica-events.ts';
 import { LogRateLimiter } from '../../runtime/logging/log-rate-limiter.ts';
 import { LineBursts } from '../../runtime/logging/line-bursts.ts';
 import type { CleanerEvents } from '../../core/storage/log-cleaner.ts';
+import type { RecentDamage } from '../../core/storage/recent-damage.ts';
 import type { LoginLog, LoginReport } from '../../core/security/listener-guard.ts';
 import type { AuditTrail } from '../../core/security/audit-trail.ts';
 
@@ -46,6 +47,8 @@ interface LogPlatform {
 export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEvents, LoginLog {
   readonly #loggers: Pick<Loggers, 'of'>;
   readonly #audit: AuditTrail | undefined;
+  /** Receives the events about damaged replicas, for the health report. */
+  readonly #damage: RecentDamage | undefined;
   readonly #clock: Clock;
   readonly #controllerBursts: LineBursts;
   readonly #isrBursts: LineBursts;
@@ -56,8 +59,9 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   /** When each message was last logged. */
   readonly #lastLoggedMs = new Map<string, number>();
 
-  constructor(loggers: Pick<Loggers, 'of'>, platform: LogPlatform, audit?: AuditTrail) {
+  constructor(loggers: Pick<Loggers, 'of'>, platform: LogPlatform, audit?: AuditTrail, damage?: RecentDamage) {
     this.#audit = audit;
+    this.#damage = damage;
     this.#loggers = loggers;
     this.#clock = platform.clock;
     this.#timers = platform.timers;
@@ -159,6 +163,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onBecameLeader(partition: Partition, state: PartitionState): void {
+    this.#damage?.onBecameLeader(partition, state.isr.length);
     this.#loggers
       .of('leaders')
       .debug(
@@ -168,6 +173,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onBecameFollower(partition: Partition, state: PartitionState): void {
+    if (state.leader >= 0) this.#damage?.onBecameFollower(partition);
     this.#loggers
       .of('leaders')
       .debug({ ...idsOf(partition), leader: state.leader, leaderEpoch: state.leaderEpoch }, 'became follower');
@@ -211,6 +217,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onCorrupt(partition: Partition, offset: number): void {
+    this.#damage?.onDamagedLog(partition, 'unknown');
     this.#loggers
       .of('replicas')
       .error(
@@ -220,6 +227,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onWrongStart(partition: Partition, leaderStartOffset: number): void {
+    this.#damage?.onDamagedLog(partition, 'unknown');
     this.#loggers
       .of('replicas')
       .warn(
@@ -238,6 +246,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onEpochAhead(partition: Partition, offset: number, logEpoch: number): void {
+    this.#damage?.onDamagedLog(partition, 'unknown');
     this.#loggers
       .of('replicas')
       .warn(
@@ -248,6 +257,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onLogMissing(partition: Partition): void {
+    this.#damage?.onDamagedLog(partition, 'unknown');
     this.#loggers
       .of('replicas')
       .warn(
@@ -277,6 +287,9 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onSalvaged(partition: Partition, { lost, discarded }: RepairResult): void {
+    // The discarded batches may or may not have been acknowledged.
+    const withoutGaps = discarded === undefined ? 'repaired' : 'unknown';
+    this.#damage?.onRepairedInPlace(partition, lost.length === 0 ? withoutGaps : 'lost');
     const ranges = formatRanges(lost);
     const recovered = discarded === undefined ? 'every intact batch was recovered' : 'no offset is missing';
     const outcome =
@@ -304,6 +317,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onEpochsRepaired(partition: Partition, offset: number): void {
+    this.#damage?.onRepairedInPlace(partition, 'repaired');
     this.#loggers
       .of('replicas')
       .warn(
@@ -314,6 +328,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onRefetching(partition: Partition, offset: number): void {
+    this.#damage?.onRefetching(partition);
     const fields = { ...idsOf(partition), offset, leader: partition.leaderId };
     this.#loggers.of('replicas').warn(fields, 'corrupt log truncated, refetching from the leader');
   }

@@ -298,6 +298,7 @@ const findingLabels: Readonly<Record<FindingKind, string | null>> = {
   suspect_address: 'Address',
   full_disk: 'Full disk',
   failed_disk: 'Failed disk',
+  damaged_data: 'Damage',
   no_controller: null,
   offline_partitions: null,
   under_min_isr: null,
@@ -313,7 +314,8 @@ const findingLabels: Readonly<Record<FindingKind, string | null>> = {
 function verdictOf({ healthy, findings }: Health): readonly [text: string, tone: Tone] {
   if (!healthy) return ['no', 'bad'];
   if (findings.some(({ kind }) => kind === 'failing_requests')) return ['yes, but some requests fail', 'warn'];
-  return findings.some(({ kind }) => kind === 'slow_requests') ? ['yes, but slow', 'warn'] : ['yes', 'good'];
+  if (findings.some(({ kind }) => kind === 'slow_requests')) return ['yes, but slow', 'warn'];
+  return findings.some(({ kind }) => kind === 'damaged_data') ? ['yes, but data was damaged', 'warn'] : ['yes', 'good'];
 }
 
 function toSheet(health: Health): Sheet {

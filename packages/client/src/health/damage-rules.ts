@@ -1,0 +1,31 @@
+/** Turns the damage that nodes have found on their disks in the last hour into warnings. */
+import { utcTime, type HealthFinding } from './finding.ts';
+import type { NodeReport } from './survey.ts';
+
+const outcomeTexts: ReadonlyMap<string, string> = new Map([
+  ['repaired', 'it was repaired, and this broker has lost no records'],
+  ['lost', 'this broker has lost records, which are gone unless another replica has them'],
+]);
+/** A newer release may report other outcomes. */
+const unknownOutcomeText = 'it is unknown whether records were lost';
+
+export function damageFindings(reports: readonly NodeReport[]): HealthFinding[] {
+  return reports.flatMap(({ nodeId, damage }) =>
+    damage.map(({ outcome, foundMs, count, names }): HealthFinding => {
+      const found = `broker ${nodeId} found damaged data in ${listOf(names, count)} at ${utcTime(foundMs)}`;
+      return {
+        kind: 'damaged_data',
+        impact: 'warning',
+        nodeId,
+        problem: `${found}; ${outcomeTexts.get(outcome) ?? unknownOutcomeText}`,
+        remedy: `read the log of broker ${nodeId} for the details, and check its disk`,
+      };
+    }),
+  );
+}
+
+/** A report leaves out the partitions of topics that the user may not describe. */
+function listOf(names: readonly string[], count: number): string {
+  if (names.length === 0) return count === 1 ? '1 partition' : `${count} partitions`;
+  return `${names.join(', ')}${count > names.length ? ` and ${count - names.length} more` : ''}`;
+}
