@@ -47,6 +47,16 @@ with_php() {
   "$@"
 }
 
+# with_mkfs COMMAND...: installs the tools that format XFS, ext4 and btrfs if they are missing.
+with_mkfs() {
+  local missing=()
+  command -v mkfs.xfs >/dev/null || missing+=(xfsprogs)
+  command -v mkfs.ext4 >/dev/null || missing+=(e2fsprogs)
+  command -v mkfs.btrfs >/dev/null || missing+=(btrfs-progs)
+  ((${#missing[@]} == 0)) || apt_install "${missing[@]}"
+  "$@"
+}
+
 # with_docker COMMAND...: starts a container engine for the command if none is running.
 with_docker() {
   if ! docker info >/dev/null 2>&1 && can_install; then

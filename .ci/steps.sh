@@ -163,6 +163,12 @@ suite kubernetes 'Helm operations under write load, on a real single-node Kubern
   deploy/Dockerfile deploy/helm deploy/kubernetes test/kubernetes .ci/kubernetes.sh
 step "Kubernetes: Helm operations" 90 with_docker bash test/kubernetes/run.sh
 
+suite disks 'crashes, failed write-backs and full volumes on real XFS, ext4 and btrfs. Needs root and loop devices' \
+  test/disks packages/log/src packages/broker/src/runtime/database
+step "real volumes: XFS" 12 with_mkfs program dist/test/disks/main.js --only xfs --seed $TEST_SEED
+step "real volumes: ext4" 12 with_mkfs program dist/test/disks/main.js --only ext4 --seed $TEST_SEED
+step "real volumes: btrfs" 12 with_mkfs program dist/test/disks/main.js --only btrfs --seed $TEST_SEED
+
 suite windows "Windows's file system rules, and Node.js for Windows under Wine" \
   test/windows packages/log/src/{disk,directories,system-files.ts} packages/cli/src/{dev,scripts}
 step "Windows: file system rules" 8 program dist/test/windows/main.js

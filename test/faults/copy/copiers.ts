@@ -37,7 +37,7 @@ export class Copiers {
     this.#client = client;
     this.#reader = new Consumer(client, { isolationLevel: 'read_committed', autoOffsetReset: 'none', maxWaitMs: 200 });
     this.#seen = Array.from({ length: topic.partitions }, () => 0);
-    this.#reader.assign(this.#seen.map((_count, partition) => ({ topic: topic.target, partition, start: 'earliest' })));
+    this.rewind();
     this.#processes = instances.map((name, i) => {
       const outputFile = join(cluster.directory, `${name}.log`);
       return new RestartableProcess({ name, outputFile, onCrash: () => setTimeout(() => this.start(i), restartMs) });
@@ -72,6 +72,12 @@ export class Copiers {
   /** Kills a copier with SIGKILL. It is not restarted until `start` is called. */
   async kill(i: number): Promise<void> {
     await this.#processes[i]?.stop('SIGKILL');
+  }
+
+  /** Makes the next check read the copies from their beginning. */
+  rewind(): void {
+    this.#seen.fill(0);
+    this.#reader.assign(this.#seen.map((_count, partition) => ({ topic: this.#topic.target, partition, start: 'earliest' })));
   }
 
   /** Waits until all records currently in the source have been copied. Throws at the first copy that is out of sequence. */
