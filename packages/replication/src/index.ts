@@ -6,6 +6,16 @@ export { AppendWaiters, type AppendWaiter } from './append-waiters.ts';
 export { DelayedEnd, type DelayedReplica, type DeliveryEnds } from './delayed-end.ts';
 export { ExposedEnd } from './exposed-end.ts';
 export { FollowerProgress, type FollowerPosition } from './follower-progress.ts';
+export {
+  Handover,
+  handoverStallMs,
+  maxHandoverMs,
+  mustAwaitOldLeader,
+  type Election,
+  type HandoverCause,
+  type HandoverStep,
+  type OldLeaderView,
+} from './handover.ts';
 export { IsrState } from './isr-state.ts';
 export { nextPace, type MeasuredLatency, type MovePace, type PaceInputs } from './move-pace.ts';
 export { PartitionFollower, type FetchPosition, type LeaderLogBounds, type Truncation } from './partition-follower.ts';

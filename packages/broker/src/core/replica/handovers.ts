@@ -2,18 +2,23 @@
  * Hands a partition over from a leader that is still running to its elected successor, so that nothing is lost (A32).
  *
  * The controller commits the election as usual, but the replicas defer their new roles. Each follower notifies the old leader on
- * its replication stream, which works even if that leader cannot reach the controller or store metadata. The old leader stops
- * appending for good, waits until the successor has its whole log, and resigns. That ends the followers' fetches, and the
- * replicas take up their new roles. In a planned move, the old leader also waits for the high watermark, so that no waiting
- * request fails.
+ * its replication stream, which works even if that leader cannot reach the controller or store metadata. `Handover` decides when a
+ * replica has waited long enough. This class polls it, holds the writes and applies the deferred roles.
  *
  * To the protocol, a replica that defers a change is one that gets its metadata late, so the commit rule needs no new argument.
- * Each side gives up on its own when the other stops making progress.
  */
 import { buggify, Slices, sometimes, type Clock, type NodeId, type Offset, type Scheduler } from '@jackdaw/base';
 import { supportsHandover, type MetadataImage } from '@jackdaw/metadata';
-import type { PartitionLeader, PartitionState } from '@jackdaw/replication';
-import type { ElectionMessage } from '../../runtime/rpc/messages.ts';
+import {
+  Handover,
+  handoverStallMs,
+  maxHandoverMs,
+  mustAwaitOldLeader,
+  type Election,
+  type HandoverCause,
+  type PartitionLeader,
+  type PartitionState,
+} from '@jackdaw/replication';
 import { sleep } from '../../runtime/time/sleep.ts';
 import type { DesiredPartition, Partition } from './partition.ts';
 import type { PartitionKey } from './replica-logs.ts';
@@ -31,43 +36,25 @@ export interface HandoversOptions {
   readonly onIncomplete: (replica: Partition, successorId: NodeId, offset: Offset) => void;
 }
 
-type Election = Pick<ElectionMessage, 'leaderId' | 'leaderEpoch' | 'isPlanned'>;
-
-/** Why a leader is replaced: by plan, because it is slow or its disk is full, or because it may be dead. */
-type Cause = 'planned' | 'sick' | 'silent';
-
-interface Handover {
+interface PendingHandover {
   readonly replica: Partition;
-  /** The newest election that the old leader knows of. Null on a follower. */
-  election: Election | null;
-  /** Whether the successor has notified the old leader, which shows that it knows of its election. */
-  isSuccessorAware: boolean;
+  readonly machine: Handover;
   /** The metadata changes that this replica has yet to apply, in order. */
   readonly deferred: DesiredPartition[];
   /** The callbacks of the produce requests that are being held. */
   held: (() => void)[];
-  /** A sum of offsets that grows while the handover makes progress. */
-  progress: number;
-  stalledMs: number;
-  elapsedMs: number;
 }
 
-/** A handover is given up after this long without progress. */
-export const handoverStallMs = 1_000;
-/** The limit for a handover whose successor is still working through a backlog. */
-export const maxHandoverMs = 5_000;
 const pollMs = 2;
 /** A longer interval between two polls means that this process was paused, which must not count against the other broker. */
 const maxCountedMs = 100;
-/** A leader that the controller has lost is waited for only if it has sent this follower something within this time. */
-const recentPushMs = 500;
 /** The time that clients get to read a stopping leader's last responses, which the reset of their connections may discard. */
 const lingerMs = 100;
 
 export class Handovers {
   readonly #options: HandoversOptions;
   /** At most one per replica. */
-  readonly #pending = new Map<Partition, Handover>();
+  readonly #pending = new Map<Partition, PendingHandover>();
   #isPolling = false;
   #lastResignedMs = Number.NEGATIVE_INFINITY;
 
@@ -93,21 +80,15 @@ export class Handovers {
     if (replica.leaderEpoch >= election.leaderEpoch) return;
     if (election.leaderEpoch > replica.minLeaderEpoch) sometimes('broker: leader learns of its successor from a follower');
     const handover = this.#stopLeading(replica, election);
-    if (handover === null || handover.election?.leaderId !== followerId) return;
-    handover.isSuccessorAware = true;
-    release(handover);
+    if (handover?.machine.onNotice(followerId) === true) release(handover);
   }
 
-  /**
-   * Returns a promise for the end of the time in which writes to the partition are held, or null. The successor holds them until
-   * it leads. The old leader rejects them, but not before the successor is ready to hold the retries: if it rejected one of those
-   * and accepted the next, they would be reordered.
-   */
+  /** Returns a promise for the end of the time in which writes to the partition are held, or null. */
   whenWritesResume(replica: Partition): Promise<void> | null {
     const handover = this.#pending.get(replica);
     if (handover === undefined) return null;
     const isSuccessor = handover.deferred.at(-1)?.state.leader === this.#options.nodeId;
-    if (!isSuccessor && (handover.election === null || handover.isSuccessorAware)) return null;
+    if (!handover.machine.isHoldingWrites(isSuccessor)) return null;
     sometimes('broker: write held during a handover');
     return new Promise((resolve) => handover.held.push(resolve));
   }
@@ -152,14 +133,11 @@ export class Handovers {
   }
 
   /** Ends appends in every epoch before the election. Returns the handover, or null if this replica does not lead. */
-  #stopLeading(replica: Partition, election: Election): Handover | null {
+  #stopLeading(replica: Partition, election: Election): PendingHandover | null {
     replica.minLeaderEpoch = Math.max(replica.minLeaderEpoch, election.leaderEpoch);
     if (replica.leader === null) return null;
     const handover = this.#pending.get(replica) ?? this.#begin(replica);
-    if (election.leaderEpoch > (handover.election?.leaderEpoch ?? -1)) {
-      handover.isSuccessorAware &&= election.leaderId === handover.election?.leaderId;
-      handover.election = election;
-    }
+    handover.machine.onElection(election);
     return handover;
   }
 
@@ -170,23 +148,11 @@ export class Handovers {
     if (link === undefined || state.leader < 0) return false;
     const cause = causeOf(image(), replica.leaderId, state);
     link.notify(replica, { leaderId: state.leader, leaderEpoch: state.leaderEpoch, isPlanned: cause === 'planned' });
-    if (!link.mayReceive(replica)) return false;
-    // Only a planned move needs the other followers, which let the old leader commit its last records.
-    if (cause === 'planned') return true;
-    return state.leader === nodeId && (cause === 'sick' || link.hasPushedWithin(recentPushMs));
+    return link.mayReceive(replica) && mustAwaitOldLeader(cause, state.leader === nodeId, link.quietMs);
   }
 
-  #begin(replica: Partition): Handover {
-    const handover: Handover = {
-      replica,
-      election: null,
-      isSuccessorAware: false,
-      deferred: [],
-      held: [],
-      progress: -1,
-      stalledMs: 0,
-      elapsedMs: 0,
-    };
+  #begin(replica: Partition): PendingHandover {
+    const handover: PendingHandover = { replica, machine: new Handover(), deferred: [], held: [] };
     this.#pending.set(replica, handover);
     if (!this.#isPolling) void this.#poll();
     return handover;
@@ -208,39 +174,32 @@ export class Handovers {
     this.#isPolling = false;
   }
 
-  #isOver(handover: Handover, elapsedMs: number): boolean {
-    const { replica, election } = handover;
+  #isOver({ replica, machine }: PendingHandover, elapsedMs: number): boolean {
     const { leader } = replica;
+    const { election } = machine;
+    const { logEndOffset } = replica.bounds;
     if (election === null) {
       const mayReceive = this.#options.replication.linkOf(replica)?.mayReceive(replica) === true;
-      return !mayReceive || isOverdue(handover, replica.bounds.logEndOffset, elapsedMs);
+      return machine.pollAsFollower({ logEndOffset, mayReceive }, elapsedMs).kind !== 'wait';
     }
     const successor = leader?.follower(election.leaderId);
     if (leader === null || successor === undefined) return true;
-    const hasWholeLog = successor.fetchOffset >= replica.bounds.logEndOffset;
-    if (hasWholeLog && handover.isSuccessorAware && !(election.isPlanned && this.#awaitsCommit(replica, leader))) {
-      sometimes('broker: leadership handed over');
-      return true;
-    }
-    const hasLeft = successor.hasReported && successor.openFetches === 0;
-    if (!hasLeft && !isOverdue(handover, successor.fetchOffset + leader.highWatermark, elapsedMs)) return false;
-    sometimes('broker: successor took over without a handover');
-    const receivedOffset = Math.max(successor.fetchOffset, leader.highWatermark);
-    if (receivedOffset < replica.bounds.logEndOffset) this.#options.onIncomplete(replica, election.leaderId, receivedOffset);
-    return true;
+    const canCommit = this.#canCommit(replica, leader);
+    const step = machine.pollAsOldLeader({ logEndOffset, highWatermark: leader.highWatermark, successor, canCommit }, elapsedMs);
+    if (step.kind === 'abandon') this.#options.onIncomplete(replica, election.leaderId, step.receivedOffset);
+    return step.kind !== 'wait';
   }
 
-  /** Whether the leader has uncommitted records, and no sick disk or dead broker keeps them from being committed. */
-  #awaitsCommit(replica: Partition, leader: PartitionLeader): boolean {
-    if (leader.highWatermark >= replica.bounds.logEndOffset || leader.isUnderMinIsr || replica.log?.isDiskStalled) return false;
+  #canCommit(replica: Partition, leader: PartitionLeader): boolean {
+    if (leader.isUnderMinIsr || replica.log?.isDiskStalled) return false;
     return [...leader.maximalIsr].every((id) => healthOf(this.#options.image(), id) === 'well');
   }
 
-  #finish(handover: Handover): void {
+  #finish(handover: PendingHandover): void {
     const { replicas } = this.#options;
     const { replica, deferred } = handover;
     this.#pending.delete(replica);
-    if (handover.election !== null) this.#lastResignedMs = this.#options.clock.monotonicMs();
+    if (handover.machine.election !== null) this.#lastResignedMs = this.#options.clock.monotonicMs();
     const [first, ...later] = replica.isRemoved ? [] : deferred;
     if (first?.state.replicas.includes(this.#options.nodeId) === true) replicas.update(replica, first);
     else if (first !== undefined) replicas.remove(replica.topicId, replica.partition, 'moved');
@@ -250,19 +209,10 @@ export class Handovers {
   }
 }
 
-function release(handover: Handover): void {
+function release(handover: PendingHandover): void {
   const { held } = handover;
   handover.held = [];
   for (const resume of held) resume();
-}
-
-function isOverdue(handover: Handover, progress: number, elapsedMs: number): boolean {
-  handover.stalledMs = progress === handover.progress ? handover.stalledMs + elapsedMs : 0;
-  handover.progress = progress;
-  handover.elapsedMs += elapsedMs;
-  const isLate = handover.stalledMs >= handoverStallMs || handover.elapsedMs >= maxHandoverMs;
-  if (isLate) sometimes('broker: handover timed out');
-  return isLate;
 }
 
 function healthOf(image: MetadataImage, brokerId: NodeId): 'well' | 'sick' | 'silent' {
@@ -273,7 +223,7 @@ function healthOf(image: MetadataImage, brokerId: NodeId): 'well' | 'sick' | 'si
   return reason === undefined || reason === 'operator' ? 'well' : 'sick';
 }
 
-function causeOf(image: MetadataImage, oldLeaderId: NodeId, { replicas, isr }: PartitionState): Cause {
+function causeOf(image: MetadataImage, oldLeaderId: NodeId, { replicas, isr }: PartitionState): HandoverCause {
   const health = healthOf(image, oldLeaderId);
   if (health !== 'well') return health;
   // The record that fences a broker follows the changes of its partitions. Until then, only its removal from the ISR shows.

@@ -160,8 +160,9 @@ export class LeaderLink {
     return this.#byPartition.get(partition)?.hasEnded === false;
   }
 
-  hasPushedWithin(durationMs: number): boolean {
-    return this.#options.clock.monotonicMs() - this.#lastPushMs < durationMs;
+  /** The time since the current stream last delivered a push. */
+  get quietMs(): number {
+    return this.#options.clock.monotonicMs() - this.#lastPushMs;
   }
 
   #isOpen(fetch: Fetch): boolean {

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ManualClock } from '@jackdaw/base';
-import { Handovers, handoverStallMs } from '../../../src/core/replica/handovers.ts';
+import { handoverStallMs } from '@jackdaw/replication';
+import { Handovers } from '../../../src/core/replica/handovers.ts';
 
 /** A replica of a partition that broker 1 leads in epoch 0, with ten records. */
 function newReplica(nodeId: number, level = 6) {
@@ -31,7 +32,7 @@ function newReplica(nodeId: number, level = 6) {
       linkOf: () => ({
         notify: () => events.push('notified'),
         mayReceive: () => link.isOpen,
-        hasPushedWithin: () => link.isRecent,
+        quietMs: link.isRecent ? 0 : Infinity,
       }),
     },
     onIncomplete: () => events.push('incomplete'),
