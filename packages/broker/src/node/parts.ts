@@ -26,7 +26,7 @@ import { TimestampSearches } from '../core/fetch/timestamp-searches.ts';
 import { FeatureHost } from '../features/host/feature-host.ts';
 import { memoryLimitOf } from '../runtime/platform/platform.ts';
 import { ConsoleCore } from '../web/console/console-core.ts';
-import { HeldWrites } from '../core/append/held-writes.ts';
+import { WriteAdmission } from '../core/append/write-admission.ts';
 import { PeerContact } from '../core/replica/peer-contact.ts';
 import { ReadAhead } from '../core/replica/read-ahead.ts';
 import { clientLimits, producerAdmissionOf } from './client-limits.ts';
@@ -419,7 +419,7 @@ export class NodeParts {
           checks,
           firstBatches: new FirstBatches(),
           tails: replica.tails,
-          heldWrites: new HeldWrites({ clock, replicas, lifecycle, handovers: replica.handovers, contact: this.contact }),
+          admission: new WriteAdmission({ clock, lifecycle, handovers: replica.handovers, contact: this.contact }),
           validationPool: this.validationPool,
         },
         appendQueues,

@@ -5,7 +5,6 @@
 import { buggify } from '@jackdaw/base';
 import { isInternalTopic, type TopicConfig } from '@jackdaw/metadata';
 import { ErrorCode, isError, isTransactionalBatch, validateBatches } from '@jackdaw/protocol';
-import { cannotAcknowledge } from '../replica/isolated-leader.ts';
 import { findLeaderPartition } from '../replica/topic-lookup.ts';
 import { producerStateFull } from '../transactions/producer-admission.ts';
 import { rejected, type AppendRejection, type CheckResult } from './append-check.ts';
@@ -30,11 +29,10 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
   if (isError(leaderPartition)) return result.fail(leaderPartition);
   const { replica, leader } = leaderPartition;
   if (buggify('broker: produce returns NOT_LEADER_OR_FOLLOWER')) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  const leaderError = leader.checkAppend(body.acks);
-  if (leaderError === ErrorCode.NOT_LEADER_OR_FOLLOWER) return result.fail(leaderError, broker.lifecycle.writeRejectionReason);
-  if (leaderError !== ErrorCode.NONE) return result.fail(leaderError);
-  if (body.acks === acksAll && cannotAcknowledge(broker, leader)) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  if (body.acks === 1 && !broker.heldWrites.admitAcksOne(leader, origin)) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  const write = { replica, acks: body.acks, origin };
+  const verdict = broker.admission.decide(write, false);
+  broker.admission.onDecided(write, verdict);
+  if (verdict.kind === 'reject') return result.fail(verdict.errorCode, verdict.message);
 
   const config = broker.topicConfigs.of(topic.name);
   const checks = broker.checks.of(topic.name, config, origin);

@@ -10,10 +10,10 @@ import type { TransactionalBroker } from '../transactions/transactional-broker.t
 import type { AppendOrigin } from './append-check.ts';
 import type { PartitionResult } from './append-result.ts';
 import type { AppendWork } from './append-work.ts';
-import type { HeldWrites } from './held-writes.ts';
 import type { TopicChecks } from './topic-checks.ts';
 import type { ValidationPool } from './validation-pool.ts';
 import type { ReplicationWait } from './when-replicated.ts';
+import type { WriteAdmission } from './write-admission.ts';
 
 export const acksAll = -1;
 
@@ -24,7 +24,7 @@ export interface AppendingBroker extends TransactionalBroker {
   readonly traffic: TrafficCounters;
   readonly checks: TopicChecks;
   readonly firstBatches: FirstBatches;
-  readonly heldWrites: HeldWrites;
+  readonly admission: WriteAdmission;
   readonly tails: Pick<UncommittedTails, 'onReceived'>;
   readonly producerAdmission: ProducerAdmission;
   readonly validationPool: ValidationPool;

@@ -3,7 +3,7 @@
  *
  * Batches from one connection are appended in the order in which they were sent. A typical request is appended before the first
  * await. A batch is deferred if a thread validates it (`prevalidation.ts`), the request has used up its event-loop turn
- * (`append-work.ts`), the topic has an asynchronous check or the leadership may be moving (`held-writes.ts`). Everything after it
+ * (`append-work.ts`), the topic has an asynchronous check or the leadership may be moving (`write-admission.ts`). Everything after it
  * on that connection is then deferred too. A transaction's first batch in a partition waits for verification by the coordinator,
  * and later batches for that partition queue behind it (`transactions/first-batches.ts`).
  */
@@ -120,8 +120,11 @@ function tryAppendNow(request: AppendRequest, batch: PartitionBatch): boolean {
   }
 }
 
-function holdOf({ broker, body }: AppendRequest, { topic, result }: PartitionBatch): Promise<void> | null {
-  return broker.heldWrites.holdOf(topic.id, result.index, body.acks);
+function holdOf({ broker, body, origin }: AppendRequest, { topic, result }: PartitionBatch): Promise<void> | null {
+  const replica = broker.replicas.getById(topic.id, result.index);
+  if (replica === undefined) return null;
+  const verdict = broker.admission.decide({ replica, acks: body.acks, origin }, true);
+  return verdict.kind === 'hold' ? verdict.until : null;
 }
 
 async function appendDeferred(request: AppendRequest, batch: PartitionBatch, deferredAtMs: number): Promise<void> {

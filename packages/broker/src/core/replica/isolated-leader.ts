@@ -12,8 +12,11 @@ import type { PartitionLeader } from '@jackdaw/replication';
 import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
 import type { ReplicaManager } from './replica-manager.ts';
 
-interface Services extends Pick<EventLoop, 'clock'> {
-  readonly lifecycle: BrokerLifecycle;
+interface ControllerContact extends Pick<EventLoop, 'clock'> {
+  readonly lifecycle: Pick<BrokerLifecycle, 'hasMissedVerdict' | 'isCutOff' | 'isOutOfTouch' | 'sessionTimeoutMs'>;
+}
+
+interface Services extends ControllerContact {
   readonly replicas: ReplicaManager;
 }
 
@@ -21,7 +24,7 @@ interface Services extends Pick<EventLoop, 'clock'> {
 const cutOffLagMs = 3_000;
 
 /** Whether no append to this partition can be acknowledged until the controller is reachable again. */
-export function cannotAcknowledge({ clock, lifecycle }: Services, leader: PartitionLeader): boolean {
+export function cannotAcknowledge({ clock, lifecycle }: ControllerContact, leader: PartitionLeader): boolean {
   if (lifecycle.hasMissedVerdict || (lifecycle.isCutOff && leader.isHeldUp(clock.monotonicMs(), cutOffLagMs))) return true;
   return lifecycle.isOutOfTouch && leader.isHeldUp(clock.monotonicMs(), lifecycle.sessionTimeoutMs);
 }

@@ -6,7 +6,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { LagMonitor } from '@jackdaw/replication';
 import { BrokerLifecycle, type BrokerLifecycleOptions } from '../../../src/core/quorum/broker-lifecycle.ts';
 import { controllerApis } from '../../../src/core/quorum/controller-apis.ts';
-import { HeldWrites } from '../../../src/core/append/held-writes.ts';
+import { WriteAdmission } from '../../../src/core/append/write-admission.ts';
 import { loadConfig } from '../../../src/load-config.ts';
 import { SicknessWatch } from '../../../src/node/sickness-watch.ts';
 import type { BrokerConfig } from '../../../src/runtime/config/broker-config.ts';
@@ -212,9 +212,11 @@ test('A26: an unavailable controller does not make a broker reject writes', asyn
 test('after a pause of a second, a replicated leader rejects acks=1 until a heartbeat succeeds or 3 s pass', async () => {
   const fixture = new LifecycleFixture();
   const contact = { isLost: false, onWrite: () => undefined };
-  const writes = new HeldWrites({ clock: fixture.clock, lifecycle: fixture.lifecycle, contact } as never);
-  const isRejected = (...isr: number[]): boolean =>
-    !writes.admitAcksOne({ maximalIsr: new Set(isr) } as never, { kind: 'client', connection: {} } as never);
+  const writes = new WriteAdmission({ clock: fixture.clock, lifecycle: fixture.lifecycle, contact } as never);
+  const isRejected = (...isr: number[]): boolean => {
+    const replica = { leader: { maximalIsr: new Set(isr), checkAppend: () => 0 } };
+    return writes.decide({ replica, acks: 1, origin: { kind: 'client', connection: {} } } as never, false).kind === 'reject';
+  };
   fixture.lifecycle.start();
   fixture.sickness.start();
   await fixture.pass(500);

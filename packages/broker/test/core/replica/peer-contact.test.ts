@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ManualClock, type Timer } from '@jackdaw/base';
-import { HeldWrites } from '../../../src/core/append/held-writes.ts';
+import { WriteAdmission, type Write } from '../../../src/core/append/write-admission.ts';
 import { PeerContact } from '../../../src/core/replica/peer-contact.ts';
 
 /** A peer responds to pings after this many milliseconds, or not at all. */
@@ -16,9 +16,18 @@ class Leader {
   readonly own = { leaderId: 2 as number | null, lastIndex: 9, appliedIndex: 9 };
   /** What the peers report in their responses. */
   readonly view = { leaderId: 2, commitIndex: 9 };
-  readonly lifecycle = { lastAckedHeartbeatMs: -Infinity, mayBeDeposed: false, reportNow: () => undefined };
+  readonly lifecycle = {
+    lastAckedHeartbeatMs: -Infinity,
+    mayBeDeposed: false,
+    writeRejectionReason: null,
+    hasMissedVerdict: false,
+    isCutOff: false,
+    isOutOfTouch: false,
+    sessionTimeoutMs: 9_000,
+    reportNow: () => undefined,
+  };
   readonly contact: PeerContact;
-  readonly writes: HeldWrites;
+  readonly writes: WriteAdmission;
   readonly connection = { isClosing: false, closeGracefully: () => void (this.connection.isClosing = true) };
   quorumQuietMs = 0;
   isr = new Set([1, 2, 3]);
@@ -40,19 +49,28 @@ class Leader {
       onLost: () => undefined,
       onRegained: () => undefined,
     });
-    this.writes = new HeldWrites({
+    this.writes = new WriteAdmission({
       clock: this.clock,
       contact: this.contact,
       lifecycle: this.lifecycle,
-      replicas: { getById: () => ({ leader: { maximalIsr: this.isr } }) as never },
-      handovers: { isIdle: true, whenWritesResume: () => null },
+      handovers: { whenWritesResume: () => null },
     });
   }
 
+  writeOf(acks: number, connection: object = this.connection): Write {
+    return {
+      replica: { leader: { maximalIsr: this.isr, checkAppend: () => 0 } },
+      acks,
+      origin: { kind: 'client', connection },
+    } as never;
+  }
+
   write(connection: object = this.connection): 'acknowledged' | 'held' | 'rejected' {
-    if (this.writes.holdOf('t', 0, 1) !== null) return 'held';
-    const isAdmitted = this.writes.admitAcksOne({ maximalIsr: this.isr } as never, { kind: 'client', connection } as never);
-    return isAdmitted ? 'acknowledged' : 'rejected';
+    const write = this.writeOf(1, connection);
+    const verdict = this.writes.decide(write, true);
+    if (verdict.kind === 'hold') return 'held';
+    this.writes.onDecided(write, verdict);
+    return verdict.kind === 'append' ? 'acknowledged' : 'rejected';
   }
 
   /** Writes every 10 ms, each time on a new connection. Returns for how long writes had each outcome. */
@@ -155,10 +173,11 @@ test('A33: held writes resume with the first response after a short silence', as
   await leader.writeFor(500);
   leader.setPeers('silent');
   await leader.writeFor(500);
-  const hold = leader.writes.holdOf('t', 0, 1) ?? assert.fail('the write is not held');
-  assert.equal(leader.writes.holdOf('t', 0, -1), null, 'acks=all is safe, and is not held');
+  const hold = leader.writes.decide(leader.writeOf(1), true);
+  assert.ok(hold.kind === 'hold');
+  assert.equal(leader.writes.decide(leader.writeOf(-1), true).kind, 'append', 'acks=all is safe, and is not held');
   leader.contact.onResponse();
-  await hold;
+  await hold.until;
   assert.equal(leader.write(), 'acknowledged');
 });
 
