@@ -27,6 +27,8 @@ function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport>
       laggingReplicas: [],
       symptoms: [],
       peers: [],
+      handoverMs: 0,
+      handoverTimeoutMs: 0,
       sharedAddresses: [],
       damage: [],
       ...changes[nodeId - 1],

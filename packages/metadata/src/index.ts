@@ -86,6 +86,7 @@ export {
   type RestartVerdict,
   type SyncedPartition,
 } from './describe/restart-safety.ts';
+export { preferring } from './controller/successor-hints.ts';
 export { canSeparateMachines, hasSharedMachines, sitesOf, unknownMachine, type MachineInstance } from './topology.ts';
 export {
   decodeRecord,

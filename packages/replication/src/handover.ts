@@ -41,7 +41,7 @@ export type HandoverStep =
 
 /** A handover is given up after this long without progress. */
 export const handoverStallMs = 1_000;
-/** The limit for a handover whose successor is still working through a backlog. */
+/** The limit for a sick or silent leader's handover. Release 0.7.0 applies it to planned moves too. */
 export const maxHandoverMs = 5_000;
 /** A leader that the controller has lost is waited for only if it has sent this follower something within this time. */
 const recentPushMs = 500;
@@ -50,6 +50,10 @@ const wait: HandoverStep = { kind: 'wait' };
 const finish: HandoverStep = { kind: 'finish' };
 
 export class Handover {
+  /** `jackdaw.handover.timeout.ms` */
+  readonly #plannedLimitMs: number;
+  /** False once any election of this handover was for a sick or silent leader. */
+  #isPlanned = true;
   #election: Election | null = null;
   /** Whether the successor has notified the old leader, which shows that it knows of its election. */
   #isSuccessorAware = false;
@@ -58,6 +62,10 @@ export class Handover {
   #stalledMs = 0;
   #elapsedMs = 0;
 
+  constructor(plannedLimitMs: number) {
+    this.#plannedLimitMs = plannedLimitMs;
+  }
+
   /** The newest election that the old leader knows of. Null on a follower. */
   get election(): Election | null {
     return this.#election;
@@ -65,9 +73,23 @@ export class Handover {
 
   /** Called on the old leader when its metadata or a follower names a successor. */
   onElection(election: Election): void {
+    this.#isPlanned &&= election.isPlanned;
     if (election.leaderEpoch <= (this.#election?.leaderEpoch ?? -1)) return;
     this.#isSuccessorAware &&= election.leaderId === this.#election?.leaderId;
     this.#election = election;
+  }
+
+  /** Called on a follower when it has reported an election to the old leader. */
+  onNotified(cause: HandoverCause): void {
+    this.#isPlanned &&= cause === 'planned';
+  }
+
+  /**
+   * Whether a leader epoch that the old leader is about to apply makes its handover obsolete. A metadata snapshot can skip the
+   * successor's epoch, and name the old leader again.
+   */
+  isSupersededBy(leaderEpoch: LeaderEpoch): boolean {
+    return this.#election !== null && leaderEpoch >= this.#election.leaderEpoch;
   }
 
   /** Called on the old leader after a follower has reported an election. Returns whether that follower is the successor. */
@@ -107,13 +129,14 @@ export class Handover {
     this.#stalledMs = progress === this.#progress ? this.#stalledMs + elapsedMs : 0;
     this.#progress = progress;
     this.#elapsedMs += elapsedMs;
-    const isLate = this.#stalledMs >= handoverStallMs || this.#elapsedMs >= maxHandoverMs;
+    const limitMs = this.#isPlanned ? this.#plannedLimitMs : maxHandoverMs;
+    const isLate = this.#stalledMs >= handoverStallMs || this.#elapsedMs >= limitMs;
     if (isLate) sometimes('broker: handover timed out');
     return isLate;
   }
 }
 
-/** Whether a follower defers its new role until the old leader has resigned. `quietMs` is the time since that leader's last push. */
+/** Whether a follower defers its new role until the old leader has resigned. `quietMs` is the time since its last push. */
 export function mustAwaitOldLeader(cause: HandoverCause, isSuccessor: boolean, quietMs: number): boolean {
   // Only a planned move needs the other followers, which let the old leader commit its last records.
   if (cause === 'planned') return true;

@@ -3,6 +3,8 @@
  * broker's replica manager connects them to logs, replication streams and the controller.
  */
 export { AppendWaiters, type AppendWaiter } from './append-waiters.ts';
+export { BacklogDrain, drainStallMs, type Backlog } from './backlog-drain.ts';
+export { CatchUpEstimate } from './catch-up-estimate.ts';
 export { DelayedEnd, type DelayedReplica, type DeliveryEnds } from './delayed-end.ts';
 export { ExposedEnd } from './exposed-end.ts';
 export { FollowerProgress, type FollowerPosition } from './follower-progress.ts';

@@ -22,6 +22,8 @@ const empty: DescribeHealthResponse = {
   slowestLogDir: '',
   fsyncMs: 0,
   loopBusyPercent: 0,
+  handoverMs: 0,
+  handoverTimeoutMs: 0,
   laggingReplicas: [],
   symptoms: [],
   peers: [],

@@ -2,10 +2,14 @@
  * Starts a node's components in order, and stops them in reverse order.
  *
  * Startup: log directories (recovery) → quorum database → ports → Raft → registration → catch up and get unfenced → serve
- * clients. Shutdown (F12): transfer leaderships → stop serving → checkpoint the logs and mark them clean → stop the quorum.
+ * clients. Shutdown (F12): send the backlog → transfer leaderships → stop serving → checkpoint the logs and mark them clean →
+ * stop the quorum.
  */
+import { setRepeating } from '@jackdaw/base';
 import { installNodeRsCrc32c, missingDependencies } from '@jackdaw/codecs';
+import { someNames } from '@jackdaw/metadata';
 import { apis, encodeBody, ErrorCode } from '@jackdaw/protocol';
+import { maxHandoverMs } from '@jackdaw/replication';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
 import { recurringWarnings } from '../runtime/config/recurring-warnings.ts';
 import type { HealthReport } from '../web/observability/admin-server.ts';
@@ -31,6 +35,8 @@ export type { Broker, StartOptions } from './started-broker.ts';
 
 /** The timeout for a controlled shutdown. After it the broker stops anyway, and the controller soon fences it. */
 const controlledShutdownMs = 10_000;
+/** How often a slow stop logs what it is waiting for. */
+const stopReminderMs = 5_000;
 
 /**
  * Starts a node. Rejects with a user-facing message if a directory is locked or belongs to another cluster, a port is in use,
@@ -63,6 +69,7 @@ class RunningNode implements Broker {
   readonly #parts: NodeParts;
   readonly #foreignQuorum: ForeignQuorumCheck;
   #closing: Promise<void> | null = null;
+  #stopStep = 'writing the last audit events';
 
   constructor(parts: NodeParts) {
     const { config, health, events, platform, log } = parts.environment;
@@ -158,25 +165,59 @@ class RunningNode implements Broker {
   }
 
   async #close(): Promise<void> {
-    const { core, membership, environment } = this.#parts;
+    const { core, environment } = this.#parts;
     const { config, health, platform, log } = environment;
     health.onStopping(new Error('the broker was stopped before it became ready'));
     const startedMs = platform.clock.monotonicMs();
-    // Drain before the controlled shutdown too, because it may leave the audit topic without a leader.
-    const { audit } = this.#parts.services.features;
-    await audit.drain();
-    if (config.roles.broker && config.view.boolean('controlled.shutdown.enable')) {
-      const outcome = await membership.lifecycle.shutDown(controlledShutdownMs);
-      if (outcome === 'letGo') await this.#parts.replica.handovers.whenFinished();
-      if (outcome === 'notLetGo')
-        log.warn({}, 'controlled shutdown timed out; stopping without transferring partition leadership');
-      if (outcome === 'noQuorum') log.info({}, 'at least half of the voters have stopped; skipping controlled shutdown');
+    const stopMs = (): number => Math.round(platform.clock.monotonicMs() - startedMs);
+    const reminder = setRepeating(platform.scheduler, stopReminderMs, () =>
+      log.info({ stopMs: stopMs() }, `still stopping: ${this.#stopStep}`),
+    );
+    try {
+      // Drain before the controlled shutdown too, because it may leave the audit topic without a leader.
+      const { audit } = this.#parts.services.features;
+      await audit.drain();
+      if (config.roles.broker && config.view.boolean('controlled.shutdown.enable')) await this.#transferLeaderships(startedMs);
+      this.#stopStep = 'leaving the cluster';
+      await audit.drain();
+      // Transfer quorum leadership, so that the next controller does not have to wait for an election timeout.
+      await core.quorum.handOver(config.view.number('controller.quorum.election.timeout.ms'));
+      this.#reportRecordsAtRisk();
+      await this.#tearDown(true);
+    } finally {
+      reminder.cancel();
     }
-    await audit.drain();
-    // Transfer quorum leadership, so that the next controller does not have to wait for an election timeout.
-    await core.quorum.handOver(config.view.number('controller.quorum.election.timeout.ms'));
-    await this.#tearDown(true);
-    log.info({ stopMs: Math.round(platform.clock.monotonicMs() - startedMs) }, 'broker stopped');
+    log.info({ stopMs: stopMs() }, 'broker stopped');
+  }
+
+  /** Takes at most `jackdaw.handover.timeout.ms`, whose last seconds are kept for the elections and the handovers. */
+  async #transferLeaderships(startedMs: number): Promise<void> {
+    const { membership, replica, environment } = this.#parts;
+    const { config, platform, log } = environment;
+    const deadlineMs = startedMs + config.view.number('jackdaw.handover.timeout.ms');
+    this.#stopStep = 'sending acknowledged records to the followers';
+    await replica.shutdownDrain.drain(deadlineMs - maxHandoverMs);
+    this.#stopStep = 'waiting for the controller to elect new leaders';
+    const leftMs = Math.max(maxHandoverMs / 2, deadlineMs - platform.clock.monotonicMs());
+    const outcome = await membership.lifecycle.shutDown(Math.min(controlledShutdownMs, leftMs));
+    if (outcome === 'notLetGo') log.warn({}, 'controlled shutdown timed out; stopping without transferring partition leadership');
+    if (outcome === 'noQuorum') log.info({}, 'at least half of the voters have stopped; skipping controlled shutdown');
+    this.#stopStep = 'handing partitions over';
+    await replica.handovers.whenFinished(deadlineMs, outcome === 'letGo');
+  }
+
+  #reportRecordsAtRisk(): void {
+    const { replica, environment } = this.#parts;
+    const atRisk = replica.shutdownDrain.recordsAtRisk();
+    if (atRisk.length === 0) return;
+    const records = atRisk.reduce((sum, [, count]) => sum + count, 0);
+    const names = someNames(atRisk.map(([{ name }]) => name));
+    environment.log.error(
+      undefined,
+      `stopping although the followers have not confirmed ${records} records in ${names}; those written with acks=0 or acks=1 ` +
+        'may be lost. Check `jackdaw cluster restart-safe` before a stop, or raise jackdaw.handover.timeout.ms',
+      { records, partitions: atRisk.length },
+    );
   }
 
   async #tearDown(isClean: boolean): Promise<void> {
@@ -191,18 +232,22 @@ class RunningNode implements Broker {
     // A failed disk may also hang, so leave the cluster first to let the other nodes notice immediately.
     const leaving = isClean ? null : this.#leaveCluster();
     leaving?.catch(() => undefined);
+    this.#stopStep = 'closing the client connections';
     await web?.close();
     this.#parts.console.close();
     await ports.closeClients();
     this.#parts.features.close();
     this.#parts.validationPool.close();
     const watch = this.#watchDisks();
+    this.#stopStep = 'waiting for retention and compaction to end';
     await watch.untilHung(maintenance.close());
     if (leaving === null) this.#leaveReplication();
     // Let the jobs on the healthy disks finish. Those disks cannot become idle until replication has stopped.
     if (this.hungDirectories.length > 0) await watch.untilStuck(maintenance.close());
+    this.#stopStep = 'flushing and closing the logs';
     if (leaving === null) await this.#closeLogs(watch);
     else logManager.abandon();
+    this.#stopStep = 'closing the metadata log';
     await watch.untilStuck(leaving ?? core.close());
     await ports.closeRest();
     metrics?.close();
@@ -256,6 +301,7 @@ class RunningNode implements Broker {
     const { log, health, options } = environment;
     if (this.#closing !== null) {
       log.error(error, 'fatal error during shutdown');
+      this.#parts.replica.shutdownDrain.close();
       // Abort the controlled shutdown, which can no longer complete.
       membership.lifecycle.stop();
       return;

@@ -17,6 +17,7 @@ import { ReplicaDirectories } from '../core/replica/replica-directories.ts';
 import { maxPushBytes, maxReadBytes } from '../runtime/config/replication-limits.ts';
 import type { Partition } from '../core/replica/partition.ts';
 import { Handovers } from '../core/replica/handovers.ts';
+import { ShutdownDrain } from '../core/replica/shutdown-drain.ts';
 import { UncommittedTails } from '../core/replica/uncommitted-tails.ts';
 import { IsrUpdater } from '../core/replica/isr-updater.ts';
 import { firstRetryMs } from '../core/replica/leader-link.ts';
@@ -68,6 +69,7 @@ export class ReplicaCore {
   readonly replicas: ReplicaManager;
   readonly replication: ReplicationService;
   readonly handovers: Handovers;
+  readonly shutdownDrain: ShutdownDrain;
   readonly tails: UncommittedTails;
   readonly isrUpdater: IsrUpdater;
   readonly coordinators: Coordinators;
@@ -96,7 +98,10 @@ export class ReplicaCore {
     this.replication = this.#newReplication();
     this.replicas = this.#newReplicaManager();
     this.handovers = this.#newHandovers();
-    this.tails = new UncommittedTails(options.platform.scheduler, options.onNews);
+    const { clock, scheduler } = options.platform;
+    const { nodeId } = config;
+    this.shutdownDrain = new ShutdownDrain({ nodeId, clock, scheduler, image, partitions: () => this.replicas.partitions() });
+    this.tails = new UncommittedTails({ nodeId, clock, timers: scheduler, image, onChange: options.onNews });
     this.directories = this.#newReplicaDirectories();
     this.directoryMoves = this.#newDirectoryMoves();
     this.coordinators = new Coordinators(options);
@@ -110,6 +115,7 @@ export class ReplicaCore {
   close(): void {
     this.isrUpdater.close();
     this.handovers.close();
+    this.shutdownDrain.close();
     this.tails.close();
     this.directories.close();
     this.directoryMoves.close();
@@ -127,11 +133,15 @@ export class ReplicaCore {
       image,
       replicas: this.replicas,
       replication: this.replication,
-      onIncomplete: ({ topicName, partition, bounds }, successorId, offset) =>
+      plannedLimitMs: () => config.view.number('jackdaw.handover.timeout.ms'),
+      onIncomplete: (replica, successorId, offset) => {
+        const { topicName, partition, bounds } = replica;
+        this.shutdownDrain.onIncompleteHandover(replica, offset);
         log.warnRateLimited(
           { topic: topicName, partition, successorId, offset, logEndOffset: bounds.logEndOffset },
           `broker ${successorId} took over before it had confirmed this leader's last records; those with acks=1 may be lost`,
-        ),
+        );
+      },
     });
   }
 

@@ -18,8 +18,8 @@ import { securityFile, withOwnLogin } from './security.ts';
 import type { DevBroker, DevState } from './state-format.ts';
 import { createRunFile, stopFileOf, type RunFile } from './windows-process.ts';
 
-/** How long a broker may take to stop before it is killed. */
-const stopTimeoutMs = 15_000;
+/** How long a broker may take to stop before it is killed: `jackdaw.handover.timeout.ms`, and time to close its logs. */
+const stopTimeoutMs = 30_000;
 const checkIntervalMs = 25;
 
 /** Returns the quorum size for a number of brokers: 1, 3 or 5. Any further brokers are observers. */

@@ -301,6 +301,9 @@ jackdaw.machine string null @machine ro medium
 jackdaw.ready.settled.timeout.ms int 0 >=0 ro medium
   How long /health/ready waits after startup for /health/settled to succeed. This keeps an orchestrator from restarting the next
   broker too early. 0 disables the wait.
+jackdaw.handover.timeout.ms int 20000 >=5000 cluster medium
+  How long a stopping broker, or a planned leader change, may take to hand unreplicated acks=1 records to the new leader. Whatever
+  stops the broker must allow at least 10 seconds more, so that it can close its logs.
 jackdaw.shutdown.disk.timeout.ms int 20000 >=1000 ro low
   A stopping broker gives up on a disk that has finished none of its pending operations for this long, and recovers that directory
   at the next start. A slow disk that makes progress has no time limit.

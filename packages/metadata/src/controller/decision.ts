@@ -143,6 +143,14 @@ export class Decision {
     return !sickBrokers.hasBadDisk(preferred) && !successors.isBehind(preferred, partition.isr, key, partition);
   }
 
+  /** Whether electing the preferred replica now would lose `acks=1` records, or hold up writes for seconds. */
+  isPreferredFarBehind(topicId: string, partitionId: number, partition: PartitionRegistration): boolean {
+    const [preferred] = partition.replicas;
+    return (
+      preferred !== undefined && this.#context.successors.isFarBehind(preferred, partitionKey(topicId, partitionId), partition)
+    );
+  }
+
   #isOnline(brokerId: NodeId, directoryId: string | null): boolean {
     const broker = this.#image.brokers.get(brokerId);
     return broker !== undefined && isDirectoryOnline(broker, directoryId);

@@ -68,6 +68,10 @@ function electOne(
   const isNeeded = isElectionNeeded(isUnclean ? uncleanElection : preferredElection, registration);
   if (!isNeeded) sometimes('controller: requested election is not needed');
   if (!isNeeded) return apiError('ELECTION_NOT_NEEDED', 'Leader election not needed for topic partition.');
+  if (!isUnclean && decision.isPreferredFarBehind(topic.id, partitionId, registration)) {
+    const message = `Broker ${registration.replicas[0]} is over 5 s behind the leader. Retry when it has caught up.`;
+    return apiError('PREFERRED_LEADER_NOT_AVAILABLE', message);
+  }
   const election = isUnclean ? 'unclean' : 'preferred';
   if (decision.changePartition(topic, partitionId, { election }) !== null) {
     sometimes('controller: leader elected on demand');

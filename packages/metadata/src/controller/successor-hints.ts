@@ -1,6 +1,6 @@
 /**
  * What the latest heartbeats say about which in-sync replica should succeed a leader. All of them have every committed record, so
- * the choice affects only `acks=1` records, and no election waits for it. The hints are not replicated.
+ * the choice affects only `acks=1` records, and no failover waits for it. The hints are not replicated.
  */
 
 import { sometimes, type NodeId } from '@jackdaw/base';
@@ -68,6 +68,12 @@ export class SuccessorHints {
       return tail?.leaderEpoch === leaderEpoch ? tail : undefined;
     };
     return others.some((other) => (tailOf(other)?.earlierEndOffset ?? 0) > (tailOf(id)?.endOffset ?? 0));
+  }
+
+  /** Whether the partition's leader has reported that the replica would need seconds to catch up. */
+  isFarBehind(id: NodeId, key: string, { leader, leaderEpoch }: PartitionRegistration): boolean {
+    const tail = this.#reports.get(leader)?.tails.get(key);
+    return tail?.leaderEpoch === leaderEpoch && tail.farBehindIds.includes(id);
   }
 
   /** Whether the link between the candidate and the leader is known to be broken. */

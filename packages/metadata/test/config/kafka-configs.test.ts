@@ -70,6 +70,7 @@ const own = new Set([
   'jackdaw.create.topics',
   'jackdaw.durability',
   'jackdaw.fenced.broker.listing.ms',
+  'jackdaw.handover.timeout.ms',
   'jackdaw.health.slow.request.ms',
   'jackdaw.sideline.enable',
   'jackdaw.sideline.lag.ms',

@@ -20,7 +20,7 @@ function leaderOf(cluster: TestController): number {
 
 function tail(cluster: TestController, earlierEndOffset: number, endOffset: number, leaderEpoch = 0): Report {
   const topicId = cluster.image.topicByName('orders')?.id ?? assert.fail();
-  return { uncommittedTails: [{ topicId, partition: 0, leaderEpoch, endOffset, earlierEndOffset }] };
+  return { uncommittedTails: [{ topicId, partition: 0, leaderEpoch, endOffset, earlierEndOffset, farBehindIds: [] }] };
 }
 
 function stalled(brokerId: number): Report {
@@ -87,7 +87,10 @@ test('a leadership does not return to a broker that is behind the leader until i
     }
     return cluster.image.partition(topicId, 0)?.leader;
   };
-  assert.equal(leaderAfter(30, [{ topicId, partition: 0, leaderEpoch: 1, endOffset: 900, earlierEndOffset: 800 }]), 2);
+  assert.equal(
+    leaderAfter(30, [{ topicId, partition: 0, leaderEpoch: 1, endOffset: 900, earlierEndOffset: 800, farBehindIds: [] }]),
+    2,
+  );
   assert.equal(leaderAfter(20, []), 1);
 });
 
@@ -101,6 +104,22 @@ test('a requested preferred election disregards which replica has the most recor
   cluster.heartbeat(2, tail(cluster, 10, 10));
   cluster.handle(ApiKey.ElectLeaders, { electionType: 0, topicPartitions: null, timeoutMs: 1_000 });
   assert.equal(leaderOf(cluster), 1);
+});
+
+test('a requested preferred election fails while the leader reports that the replica is seconds behind', () => {
+  const cluster = newCluster();
+  cluster.handle(ApiKey.AlterPartitionReassignments, {
+    timeoutMs: 1_000,
+    allowReplicationFactorChange: true,
+    topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, replicas: [1, 2, 3] }] }],
+  });
+  const leaderAfter = (farBehindIds: number[]): number => {
+    const { uncommittedTails = [] } = tail(cluster, 10, 10);
+    cluster.heartbeat(3, { uncommittedTails: uncommittedTails.map((one) => ({ ...one, farBehindIds })) });
+    cluster.handle(ApiKey.ElectLeaders, { electionType: 0, topicPartitions: null, timeoutMs: 1_000 });
+    return leaderOf(cluster);
+  };
+  assert.deepEqual([leaderAfter([1, 2]), leaderAfter([2])], [3, 1]);
 });
 
 for (const [isRunning, successor] of [
@@ -118,7 +137,9 @@ for (const [isRunning, successor] of [
       cluster.silences.set(3, 250 * step);
       const endOffset = isRunning ? step : 1;
       cluster.heartbeat(100);
-      cluster.heartbeat(2, { uncommittedTails: [{ topicId, partition: 0, leaderEpoch: 0, endOffset, earlierEndOffset: 1 }] });
+      cluster.heartbeat(2, {
+        uncommittedTails: [{ topicId, partition: 0, leaderEpoch: 0, endOffset, earlierEndOffset: 1, farBehindIds: [] }],
+      });
       cluster.tick();
     }
     assert.equal(leaderOf(cluster), successor);

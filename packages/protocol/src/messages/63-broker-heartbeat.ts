@@ -107,7 +107,15 @@ export const brokerHeartbeatRequest = message(
     /** The partitions whose records have stayed uncommitted, with the log end offset now and at the previous check. */
     uncommittedTails: tagged(
       ownTag + 15,
-      array({ topicId: uuid, partition: int32, leaderEpoch: int32, endOffset: int64, earlierEndOffset: int64 }),
+      array({
+        topicId: uuid,
+        partition: int32,
+        leaderEpoch: int32,
+        endOffset: int64,
+        earlierEndOffset: int64,
+        /** From the leader: the in-sync followers that would need more than 5 s to catch up. Never set by 0.7.0. */
+        farBehindIds: tagged(0, array(int32)),
+      }),
     ),
   },
 );

@@ -76,6 +76,12 @@ export const describeHealthResponse = message(
         names: array(string),
       }),
     ),
+    /**
+     * The estimated time that the broker would need to hand over its `acks=1` records, or −1 if its followers have stalled, and
+     * its `jackdaw.handover.timeout.ms`. Both are 0 before release 0.8.0.
+     */
+    handoverMs: tagged(1, int32),
+    handoverTimeoutMs: tagged(2, int32),
   },
 );
 export type DescribeHealthResponse = Body<typeof describeHealthResponse>;

@@ -2,7 +2,10 @@
  * Checks each replica whose role is behind what its broker knows, which is the state of a handover (A32).
  *
  * - NoAppendAfterSuccessor: a leader appends nothing in its epoch once it knows that another replica was elected.
- * - HandoverEnds: a replica takes up its role after 1 s without progress, and after 5 s at the latest.
+ * - HandoverEnds: a replica takes up its role after 1 s without progress, and after 20 s at the latest, or 5 s if the old leader
+ *   is sidelined for a fault.
+ * - BacklogBeforeElection: a stopping leader has sent its backlog before the election, so that even a successor of release 0.7.0
+ *   would wait long enough. Checked only in runs that promise it.
  * - FailoverDoesNotWait: no replica waits for a dead leader. Checked only in runs that promise it.
  */
 import type { Partition } from '@jackdaw/broker';
@@ -14,6 +17,7 @@ import type { Family, LiveNode } from './watch.ts';
 interface Lagging {
   readonly role: Partition['role'];
   readonly desired: Partition['desired'];
+  readonly limitMs: number;
   /** The log end offset of a leader when it learned of its successor, or null. */
   finalOffset: number | null;
   progress: number;
@@ -30,7 +34,9 @@ interface SeenNode {
 
 /** The documented limits, plus the time by which a broker may check them late. */
 const maxStalledMs = 1_000 + 350;
-const maxElapsedMs = 5_000 + 350;
+const maxSickMs = 5_000 + 350;
+const maxPlannedMs = 20_000 + 350;
+const maxDrainedMs = 2_000;
 const maxFailoverDelayMs = 20;
 /** A longer gap between two events of a process is a pause, which does not count toward the limits. */
 const maxGapMs = 100;
@@ -65,7 +71,9 @@ export class HandoverSafety implements Family {
         continue;
       }
       const { role, desired } = replica;
-      const lagging = isSame ? before : { role, desired, finalOffset: null, progress: -1, stalledMs: 0, elapsedMs: 0 };
+      const reason = image.brokers.get(replica.leaderId)?.sideline?.reason ?? 'operator';
+      const limitMs = reason === 'operator' ? maxPlannedMs : maxSickMs;
+      const lagging = isSame ? before : { role, desired, limitMs, finalOffset: null, progress: -1, stalledMs: 0, elapsedMs: 0 };
       node.lagging.set(replica, lagging);
       if (isReplaced(live, replica, state)) expectNoAppend(live, replica, lagging);
       const progress = progressOf(replica, state);
@@ -93,13 +101,13 @@ function expectNoAppend({ label }: LiveNode, { name, bounds }: Partition, laggin
   fail('NoAppendAfterSuccessor', `${label} knows its successor in ${name}, and appends at ${lagging.finalOffset}`);
 }
 
-function expectInTime({ label, cluster }: LiveNode, { name }: Partition, { role, stalledMs, elapsedMs }: Lagging): void {
-  const isOverdue = stalledMs > maxStalledMs || elapsedMs > maxElapsedMs;
-  const mustNotWait = cluster.plan.workload.steadyWriters?.promises.includes('FailoverDoesNotWait') === true;
-  if (!isOverdue && !(mustNotWait && elapsedMs > maxFailoverDelayMs)) return;
-  const times = `${Math.round(elapsedMs)} ms, the last ${Math.round(stalledMs)} without progress`;
-  fail(
-    isOverdue ? 'HandoverEnds' : 'FailoverDoesNotWait',
-    `${label} has kept its old role (${role.kind}) in ${name} for ${times}`,
-  );
+function expectInTime({ label, cluster }: LiveNode, { name }: Partition, { role, limitMs, stalledMs, elapsedMs }: Lagging): void {
+  const promises = cluster.plan.workload.steadyWriters?.promises ?? [];
+  const failAs = (check: string): void => {
+    const times = `${Math.round(elapsedMs)} ms, the last ${Math.round(stalledMs)} without progress`;
+    fail(check, `${label} has kept its old role (${role.kind}) in ${name} for ${times}`);
+  };
+  if (stalledMs > maxStalledMs || elapsedMs > limitMs) failAs('HandoverEnds');
+  if (elapsedMs > maxFailoverDelayMs && promises.includes('FailoverDoesNotWait')) failAs('FailoverDoesNotWait');
+  if (elapsedMs > maxDrainedMs && promises.includes('BacklogBeforeElection')) failAs('BacklogBeforeElection');
 }

@@ -83,6 +83,9 @@ export type FaultKind =
   | 'isolate-leader'
   | 'fail-followers'
   | 'starve-successor'
+  | 'throttle-leader'
+  | 'throttle-followers'
+  | 'snapshot-in-handover'
   | 'duplicate';
 
 /** The role of the node that the fault targets. The actual node is chosen when the fault is injected. */

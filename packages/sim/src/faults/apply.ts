@@ -14,7 +14,10 @@ import {
   isolateLeader,
   moveLeader,
   sickenLeader,
+  snapshotInHandover,
   starveSuccessor,
+  throttleFollowers,
+  throttleLeader,
 } from './handover-faults.ts';
 import { decommission, join, jumpClock } from './membership-faults.ts';
 import {
@@ -143,6 +146,9 @@ const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   'isolate-leader': isolateLeader,
   'fail-followers': failFollowers,
   'starve-successor': starveSuccessor,
+  'throttle-leader': throttleLeader,
+  'throttle-followers': throttleFollowers,
+  'snapshot-in-handover': snapshotInHandover,
   duplicate,
 };
 

@@ -120,6 +120,9 @@ const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
   'isolate-leader': [0, 0],
   'fail-followers': [0, 0],
   'starve-successor': [0, 0],
+  'throttle-leader': [0, 0],
+  'throttle-followers': [0, 0],
+  'snapshot-in-handover': [0, 0],
 };
 
 const targets: readonly FaultTarget[] = ['any', 'any', 'controller', 'leader', 'leader', 'follower', 'coordinator'];

@@ -144,6 +144,53 @@ export function starveSuccessor(context: FaultContext): void {
   context.book.undoAfter(context.action.durationMs, block(context, [[subject.leader.host, successor.host]]));
 }
 
+/** The leader is short of CPU, so that each turn of its event loop takes tens of milliseconds. */
+export function throttleLeader(context: FaultContext): void {
+  const process = subjectOf(context)?.leader.process ?? null;
+  if (process === null) return;
+  process.turnMs = context.prng.between(35, 50);
+  context.book.undoAfter(context.action.durationMs, () => void (process.turnMs = 0));
+}
+
+/** The followers receive about a dozen records of 1 kB per second. */
+export function throttleFollowers(context: FaultContext): void {
+  const { bandwidths } = context.cluster.world.network;
+  for (const { host } of subjectOf(context)?.followers ?? []) {
+    bandwidths.set(host, context.prng.between(11, 13));
+    context.book.undoAfter(context.action.durationMs, () => void bandwidths.delete(host));
+  }
+}
+
+/**
+ * The leader learns of its successor from the third replica, and waits for that successor, whose link is broken. Meanwhile it is
+ * elected again, and gets both elections in one metadata snapshot.
+ */
+export function snapshotInHandover(context: FaultContext): void {
+  const { cluster, action, book } = context;
+  const { controller } = cluster;
+  const subject = subjectOf(context);
+  const [successor, third] = subject?.followers ?? [];
+  if (subject === null || controller === null || successor === undefined || third === undefined) return;
+  const { topic, leader } = subject;
+  const reopen = block(context, [[controller.host, leader.host]]);
+  book.undoAfter(action.durationMs, block(context, [[successor.host, leader.host]]));
+  asOperator(context, async (anyBroker, client) => {
+    const admin = anyBroker.limitedTo([third.id]);
+    await elect(admin, topic, [successor.id, leader.id, third.id]);
+    await client.sleep(50);
+    // The third replica's notice of the second election would end the handover.
+    book.undoAfter(action.durationMs, block(context, [[third.host, leader.host]]));
+    await elect(admin, topic, [leader.id, successor.id, third.id]);
+    await client.sleep(50);
+    // Drop the entries that are waiting on the link.
+    for (const end of cluster.world.wires.ends) {
+      if (end.process.host === controller.host && end.peer?.process.host === leader.host) cluster.world.wires.cut(end);
+    }
+    await client.sleep(1);
+    reopen();
+  });
+}
+
 function subjectOf(context: FaultContext): Subject | null {
   const { cluster } = context;
   const topic = cluster.image?.topicByName(cluster.plan.topics[0]?.name ?? '') ?? null;

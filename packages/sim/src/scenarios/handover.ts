@@ -140,6 +140,49 @@ export const deadLeaders: Scenario = {
   },
 };
 
+export const busyLeaders: Scenario = {
+  name: 'handover/busy-leader',
+  reaches: ['broker: writes yield to replication'],
+  draw: (prng, random) => {
+    const isKilled = prng.chance(0.5);
+    const end = fault(prng, isKilled ? 'kill' : 'stop', isKilled ? 500 : 9_000);
+    const plan = controlled(prng, random, {
+      faults: [fault(prng, 'throttle-leader', 1_600 + end.durationMs), { ...end, atMs: end.atMs + 1_600 }],
+      isControllerApart: true,
+      writers: { acksOneIntervalMs: 7, promises: [isKilled ? 'ReplicationKeepsPace' : 'NoAcksOneLoss'] },
+      workload: { maxRecords: 300 },
+    });
+    // The leader sends each follower one batch in a turn, while about six arrive.
+    return { ...plan, settings: { ...plan.settings, 'replica.fetch.max.bytes': '1' } };
+  },
+};
+
+export const backlogs: Scenario = {
+  name: 'handover/backlog',
+  reaches: ['broker: stopping leader holds writes for its backlog'],
+  draw: (prng, plan) => {
+    const isStop = prng.chance(0.5);
+    const move = fault(prng, isStop ? 'stop' : 'move-leader', 11_000);
+    // After 2 s, the followers need about 7 s to catch up.
+    return controlled(prng, plan, {
+      faults: [fault(prng, 'throttle-followers', 13_000), { ...move, atMs: move.atMs + 2_000 }],
+      isControllerApart: true,
+      writers: { acksOneIntervalMs: 20, promises: isStop ? ['NoAcksOneLoss', 'BacklogBeforeElection'] : ['NoAcksOneLoss'] },
+      workload: { recordBytes: 1_000, maxRecords: 150 },
+    });
+  },
+};
+
+export const snapshots: Scenario = {
+  name: 'handover/snapshot',
+  reaches: ['broker: leader is elected again before it has seen its successor'],
+  draw: (prng, plan) => ({
+    // The fault outlasts a handover without progress, and ends before the controller would sideline a broker.
+    ...controlled(prng, plan, { faults: [fault(prng, 'snapshot-in-handover', 1_200)], isControllerApart: true, writers: {} }),
+    always: ['broker: metadata snapshot early', 'broker: no entries kept behind a snapshot'],
+  }),
+};
+
 interface HandoverChange {
   readonly faults: readonly FaultAction[];
   /** How long the writers continue after the last fault has ended. Default: 0. */

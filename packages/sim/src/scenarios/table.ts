@@ -100,13 +100,16 @@ const table: readonly (readonly [weight: number, scenario: Scenario])[] = [
   [2, delivery.retriedPayments],
   [1, delivery.cutAppends],
   [3, handover.plannedMoves],
-  [10, handover.interruptedMoves],
+  [7, handover.interruptedMoves],
   [1, handover.deletedTopics],
   [1, handover.sickLeaders],
   [1, handover.brokenLinks],
   [2, handover.isolatedLeaders],
   [1, handover.failedFollowers],
   [1, handover.deadLeaders],
+  [1, handover.busyLeaders],
+  [1, handover.backlogs],
+  [1, handover.snapshots],
 ];
 
 export const scenarios: readonly Scenario[] = table.map(([, scenario]) => scenario);

@@ -111,7 +111,9 @@ export type WritePromise =
   | 'MostRecordsElected'
   | 'IsolatedLeaderStops'
   | 'AcksOneDoesNotWait'
-  | 'FailoverDoesNotWait';
+  | 'ReplicationKeepsPace'
+  | 'FailoverDoesNotWait'
+  | 'BacklogBeforeElection';
 
 /** Producers that write at a fixed rate and never retry (`steady-writers.ts`). Times are in virtual ms. */
 export interface SteadyWritersPlan {

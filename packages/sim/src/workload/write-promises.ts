@@ -9,6 +9,7 @@
  * - IsolatedLeaderStops: 0.3 s after its first unanswered write, an isolated leader stops acknowledging. It resumes only when the
  *   network is back, and only if it has not been replaced (A33).
  * - AcksOneDoesNotWait: every acks=1 write is acknowledged at once (A33).
+ * - ReplicationKeepsPace: a leader that is short of CPU, and then dies, loses only its last few writes (A32).
  */
 import { fail, type Check } from '../checks/check.ts';
 import { logBytesFrom } from '../checks/log-bytes.ts';
@@ -22,6 +23,7 @@ import type { Write } from './steady-writers.ts';
 const maxIsolatedMs = 300;
 /** Generous for a network and disks that take about half a millisecond. */
 const instantMs = 20;
+const maxUnsentWrites = 5;
 
 export class WritePromises implements Check {
   readonly name = 'WritePromises';
@@ -83,8 +85,11 @@ export class WritePromises implements Check {
       }
       case 'AcksOneDoesNotWait':
         return writes.find((one) => one.acks === 1 && (!isAcknowledged(one) || respondedMs(one) > one.sentMs + instantMs));
+      case 'ReplicationKeepsPace':
+        return writes.filter(isLost)[maxUnsentWrites];
       case 'FailoverDoesNotWait':
-        // checks/handover-safety.ts checks this one after every event.
+      case 'BacklogBeforeElection':
+        // checks/handover-safety.ts checks these after every event.
         return undefined;
     }
   }

@@ -35,6 +35,8 @@ export class SimProcess implements Owner {
   readonly scheduler: Scheduler;
   isDead = false;
   pausedUntilMs = 0;
+  /** How long an event-loop turn takes. A process that is short of CPU receives many requests between two deferred callbacks. */
+  turnMs = 0;
   readonly #onDeath: ((kind: DeathKind) => void)[] = [];
 
   constructor(options: { name: string; host: string; loop: EventLoop; clockFault?: Readonly<ClockFault> }) {
@@ -49,7 +51,7 @@ export class SimProcess implements Owner {
     };
     this.scheduler = {
       setTimer: (delayMs, callback) => this.after(Math.max(minTimerMs, delayMs) / fault.rate, 'timer', callback),
-      defer: (callback) => void this.after(0, 'defer', callback),
+      defer: (callback) => void this.after(this.turnMs, 'defer', callback),
     };
   }
 

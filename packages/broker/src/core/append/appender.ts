@@ -3,7 +3,7 @@
  *
  * Batches from one connection are appended in the order in which they were sent. A typical request is appended before the first
  * await. A batch is deferred if a thread validates it (`prevalidation.ts`), the request has used up its event-loop turn
- * (`append-work.ts`), the topic has an asynchronous check or the leadership may be moving (`write-admission.ts`). Everything after it
+ * (`append-work.ts`), the topic has an asynchronous check or the write is held (`write-admission.ts`). Everything after it
  * on that connection is then deferred too. A transaction's first batch in a partition waits for verification by the coordinator,
  * and later batches for that partition queue behind it (`transactions/first-batches.ts`).
  */

@@ -6,6 +6,8 @@
  * |-------------------------------------------------|----------------------------------------------|--------|--------|----------|
  * | this broker is the successor in a handover      | until it leads                               | hold   | hold   | hold     |
  * | its successor does not know of the election yet | until it does, or the handover ends          | hold   | hold   | hold     |
+ * | a ready follower waits for the leader to send   | 2 MiB behind (`send-debt.ts`)                | hold   | hold   |          |
+ * | it is stopping, and its successor is behind     | by 0.25 s; until the election                | hold   | hold   |          |
  * | no follower or voter responds (A33)             | from 0.25 s, for 1.5 s                       |        | hold   |          |
  * | this broker does not lead, or knows a successor |                                              | reject | reject | reject   |
  * | it is fenced, or another process has its id     |                                              | reject | reject | reject   |
@@ -17,8 +19,8 @@
  * | it was paused, and no controller has responded  | a pause of 1 s, for up to 3 s                |        | reject |          |
  * | the connection had a batch rejected for either  | within 0.5 s; the connection is then closed  |        | reject |          |
  *
- * The rows for acks=1 alone apply only if the ISR has another replica, which could take over. Before its batches get here, a whole
- * request may wait briefly for a new topic's metadata or log (`api/shared/pending-leadership.ts`).
+ * The rows for acks=1 alone apply only if the ISR has another replica, which could take over. Before its batches get here, a
+ * whole request may wait briefly for a new topic's metadata or log (`api/shared/pending-leadership.ts`).
  */
 import { sometimes, type Clock } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -110,7 +112,8 @@ export class WriteAdmission {
 
   #holdOf({ replica, acks }: Write): Promise<void> | null {
     const { handovers, contact } = this.#options;
-    return handovers.whenWritesResume(replica) ?? (acks === 1 && canBeReplaced(replica.leader) ? contact.whenHoldEnds : null);
+    const hold = handovers.whenWritesResume(replica) ?? (acks === -1 ? null : replica.whenHoldEnds);
+    return hold ?? (acks === 1 && canBeReplaced(replica.leader) ? contact.whenHoldEnds : null);
   }
 }
 

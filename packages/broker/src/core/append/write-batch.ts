@@ -34,6 +34,7 @@ export function writeBatch(
     const traffic = broker.traffic.of(replica.topicName);
     traffic.messagesIn += valid.recordsCount;
     traffic.bytesIn += valid.batches.length;
+    if (body.acks !== acksAll) replica.acksOneEndOffset = appended.lastOffset + 1;
     if (body.acks !== acksAll && leader.maximalIsr.size > 1) broker.tails.onReceived(replica);
   }
   result.baseOffset = appended.baseOffset;

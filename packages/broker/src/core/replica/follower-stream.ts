@@ -4,7 +4,8 @@
  * A fetch opens with the follower's position, and gets an immediate response if the logs diverge. After that, each append marks
  * the fetch dirty, and in the next event-loop turn all dirty fetches' new batches are sent in as few messages as the limits
  * allow. Unacknowledged bytes are bounded per stream, so a slow follower uses memory only up to its window. Data older than the
- * tail cache is read from disk asynchronously, and the role is rechecked after each such read.
+ * tail cache is read from disk asynchronously, and the role is rechecked after each such read. Writes yield to a
+ * fetch that falls behind although its window has room (`send-debt.ts`).
  *
  * Producers do not wait for followers that are catching up after a crash or for a reassignment, yet those could use up the
  * whole window, the leader's disk and the follower's fsyncs. They are therefore served last, share a smaller window, and are
@@ -19,6 +20,7 @@ import type { ElectionMessage, FollowerMessage, OpenFetchMessage, PositionMessag
 import type { Partition, PartitionListener } from './partition.ts';
 import type { PartitionPush } from '../../runtime/rpc/push-codec.ts';
 import type { PacedThrottle } from './paced-throttle.ts';
+import { SendDebt } from './send-debt.ts';
 
 /** The maximum unacknowledged bytes in flight to one follower. */
 export const streamWindowBytes = 16 * 1024 * 1024;
@@ -68,6 +70,8 @@ interface Fetch {
   readonly leader: PartitionLeader;
   readonly listener: PartitionListener;
   readonly progress: FollowerProgress | undefined;
+  /** Null until the first append, so that idle partitions need no memory for it. */
+  debt: SendDebt | null;
   nextOffset: Offset;
   /** The unacknowledged pushes in order, each with its end offset and size. */
   inFlight: { endOffset: Offset; bytes: number; isCatchUp: boolean }[];
@@ -247,12 +251,13 @@ export class FollowerStream {
       partition,
       leader,
       listener: {
-        onAppended: () => this.#markDirty(fetch),
+        onAppended: (_, sizeBytes) => this.#onAppended(fetch, sizeBytes),
         onHighWatermark: () => this.#markBounds(fetch, this.#highWatermarkDelayMs(partition)),
         onLogStart: () => this.#markBounds(fetch, urgentBoundsDelayMs),
         onRoleChanged: () => this.#onRoleChanged(fetch),
       },
       progress: leader.follower(this.#brokerId),
+      debt: null,
       nextOffset: open.fetchOffset,
       inFlight: [],
       sentHighWatermark: -1,
@@ -339,6 +344,16 @@ export class FollowerStream {
     assert(this.#catchUpBytes >= 0, 'bytes leave the catch-up window once', this.#catchUpBytes);
   }
 
+  #onAppended(fetch: Fetch, sizeBytes: number): void {
+    const { scheduler, readBytes } = this.#options;
+    const isReady = !this.#isClosed && this.#isWritable && this.#unacknowledgedBytes < streamWindowBytes;
+    if (isReady && fetch.leader.maximalIsr.has(this.#brokerId)) {
+      fetch.debt ??= new SendDebt(fetch.partition, scheduler, readBytes);
+      fetch.debt.onAppended(sizeBytes);
+    } else fetch.debt?.cancel();
+    this.#markDirty(fetch);
+  }
+
   #markDirty(fetch: Fetch): void {
     if (this.#isClosed) return;
     if (this.#isFollowingClosely(fetch)) this.#dirty.add(fetch);
@@ -398,7 +413,10 @@ export class FollowerStream {
     for (const fetch of dirty) {
       // If the window is full, the next acknowledgement or drain triggers another flush.
       if (this.#hasRoom()) this.#read(fetch, { maxBytes: this.#options.readBytes, isCatchUp: false });
-      else this.#dirty.add(fetch);
+      else {
+        fetch.debt?.cancel();
+        this.#dirty.add(fetch);
+      }
     }
     this.#catchUp();
     this.#send();
@@ -509,7 +527,9 @@ export class FollowerStream {
     this.#options.throttle.record(fetch.partition, result.sizeBytes, !isCatchUp);
     this.#options.onBytesSent(fetch.partition, result.sizeBytes, this.#brokerId);
     this.#queueData(fetch, result.chunks, result.sizeBytes);
-    if (fetch.nextOffset < (fetch.partition.log?.logEndOffset ?? 0)) this.#markDirty(fetch);
+    if (fetch.nextOffset >= fetch.partition.bounds.logEndOffset) return fetch.debt?.cancel();
+    fetch.debt?.onSent(result.sizeBytes);
+    this.#markDirty(fetch);
   }
 
   #fail(fetch: Fetch, error: ErrorCode): void {
@@ -549,6 +569,7 @@ export class FollowerStream {
 function detach(fetch: Fetch): void {
   if (fetch.progress !== undefined && !fetch.isClosed) fetch.progress.openFetches--;
   fetch.isClosed = true;
+  fetch.debt?.cancel();
   fetch.partition.unlisten(fetch.listener);
 }
 

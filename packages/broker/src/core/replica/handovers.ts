@@ -2,17 +2,16 @@
  * Hands a partition over from a leader that is still running to its elected successor, so that nothing is lost (A32).
  *
  * The controller commits the election as usual, but the replicas defer their new roles. Each follower notifies the old leader on
- * its replication stream, which works even if that leader cannot reach the controller or store metadata. `Handover` decides when a
- * replica has waited long enough. This class polls it, holds the writes and applies the deferred roles.
+ * its replication stream, which works even if that leader cannot reach the controller or store metadata. `Handover` decides when
+ * a replica has waited long enough. This class polls it, holds the writes and applies the deferred roles.
  *
  * To the protocol, a replica that defers a change is one that gets its metadata late, so the commit rule needs no new argument.
  */
-import { buggify, Slices, sometimes, type Clock, type NodeId, type Offset, type Scheduler } from '@jackdaw/base';
+import { assert, buggify, Slices, sometimes, type Clock, type NodeId, type Offset, type Scheduler } from '@jackdaw/base';
 import { supportsHandover, type MetadataImage } from '@jackdaw/metadata';
 import {
   Handover,
   handoverStallMs,
-  maxHandoverMs,
   mustAwaitOldLeader,
   type Election,
   type HandoverCause,
@@ -24,6 +23,7 @@ import type { DesiredPartition, Partition } from './partition.ts';
 import type { PartitionKey } from './replica-logs.ts';
 import type { ReplicaManager } from './replica-manager.ts';
 import type { ReplicationService } from './replication-service.ts';
+import { healthOf } from './successors.ts';
 
 export interface HandoversOptions {
   readonly clock: Clock;
@@ -32,6 +32,8 @@ export interface HandoversOptions {
   readonly image: () => MetadataImage;
   readonly replicas: ReplicaManager;
   readonly replication: Pick<ReplicationService, 'linkOf'>;
+  /** Returns `jackdaw.handover.timeout.ms`. */
+  readonly plannedLimitMs: () => number;
   /** Called when the old leader resigns although its successor may lack the records from `offset` on. */
   readonly onIncomplete: (replica: Partition, successorId: NodeId, offset: Offset) => void;
 }
@@ -94,18 +96,20 @@ export class Handovers {
   }
 
   /**
-   * Resolves when a stopping broker has no part left in any handover. The controller may let it go before it has seen the
-   * elections, so it briefly waits for those too.
+   * Resolves when a stopping broker has no part left in any handover, and ends the remaining ones at the monotonic time
+   * `deadlineMs`. If the controller has let the broker go, it may not have seen the elections yet, so it briefly waits for those
+   * too.
    */
-  async whenFinished(): Promise<void> {
+  async whenFinished(deadlineMs: number, isLetGo: boolean): Promise<void> {
     const { clock, scheduler, replicas, image } = this.#options;
-    const startMs = clock.monotonicMs();
+    const electionsDueMs = isLetGo ? clock.monotonicMs() + handoverStallMs : -Infinity;
     const isLeading = (): boolean => [...replicas.partitions()].some(({ leader }) => (leader?.committedIsr.size ?? 0) > 1);
-    for (let waitedMs = 0; waitedMs < maxHandoverMs && supportsHandover(image()); waitedMs = clock.monotonicMs() - startMs) {
-      const hasLingered = clock.monotonicMs() - this.#lastResignedMs >= lingerMs;
-      if (this.isIdle && hasLingered && (waitedMs >= handoverStallMs || !isLeading())) return;
+    for (let nowMs = clock.monotonicMs(); nowMs < deadlineMs && supportsHandover(image()); nowMs = clock.monotonicMs()) {
+      const hasLingered = nowMs - this.#lastResignedMs >= lingerMs;
+      if (this.isIdle && hasLingered && (nowMs >= electionsDueMs || !isLeading())) return;
       await sleep(scheduler, 5 * pollMs);
     }
+    await this.#pollAll(Infinity);
   }
 
   close(): void {
@@ -119,12 +123,18 @@ export class Handovers {
     let handover = this.#pending.get(replica) ?? null;
     const last = handover?.deferred.at(-1);
     const isElection = state.leader !== (last?.state.leader ?? replica.leaderId);
-    if (last === undefined && !(isElection && supportsHandover(image()))) return false;
+    const isSuperseded = last === undefined && !isElection && handover?.machine.isSupersededBy(state.leaderEpoch) === true;
+    if (isSuperseded) sometimes('broker: leader is elected again before it has seen its successor');
+    else if (last === undefined && !(isElection && supportsHandover(image()))) return false;
     if (last !== undefined && isElection) sometimes('broker: another election during a handover');
     if (isElection && replica.leader !== null) {
       const isPlanned = causeOf(image(), nodeId, state) === 'planned';
       handover = this.#stopLeading(replica, { leaderId: state.leader, leaderEpoch: state.leaderEpoch, isPlanned });
-    } else if (isElection && this.#notifyLeader(replica, state)) handover ??= this.#begin(replica);
+    } else if (isElection) {
+      const cause = causeOf(image(), replica.leaderId, state);
+      if (this.#notifyLeader(replica, state, cause)) handover ??= this.#begin(replica);
+      handover?.machine.onNotified(cause);
+    }
     if (handover === null) return false;
     handover.deferred.push(desired);
     // There is no successor if the partition has lost its leader, or has returned to the old one.
@@ -142,17 +152,16 @@ export class Handovers {
   }
 
   /** Notifies the leader that this replica follows of its successor. Returns whether the replica must wait for it to resign. */
-  #notifyLeader(replica: Partition, state: PartitionState): boolean {
-    const { nodeId, image, replication } = this.#options;
+  #notifyLeader(replica: Partition, state: PartitionState, cause: HandoverCause): boolean {
+    const { nodeId, replication } = this.#options;
     const link = replication.linkOf(replica);
     if (link === undefined || state.leader < 0) return false;
-    const cause = causeOf(image(), replica.leaderId, state);
     link.notify(replica, { leaderId: state.leader, leaderEpoch: state.leaderEpoch, isPlanned: cause === 'planned' });
     return link.mayReceive(replica) && mustAwaitOldLeader(cause, state.leader === nodeId, link.quietMs);
   }
 
   #begin(replica: Partition): PendingHandover {
-    const handover: PendingHandover = { replica, machine: new Handover(), deferred: [], held: [] };
+    const handover: PendingHandover = { replica, machine: new Handover(this.#options.plannedLimitMs()), deferred: [], held: [] };
     this.#pending.set(replica, handover);
     if (!this.#isPolling) void this.#poll();
     return handover;
@@ -165,13 +174,17 @@ export class Handovers {
       await sleep(scheduler, buggify('broker: handover checked late') ? maxCountedMs : pollMs);
       const elapsedMs = Math.min(clock.monotonicMs() - lastMs, maxCountedMs);
       lastMs = clock.monotonicMs();
-      const slices = new Slices('handovers', this.#options, { isUrgent: true });
-      for (const handover of [...this.#pending.values()]) {
-        if (slices.isOver) await new Promise<void>(slices.next);
-        if (this.#pending.get(handover.replica) === handover && this.#isOver(handover, elapsedMs)) this.#finish(handover);
-      }
+      await this.#pollAll(elapsedMs);
     }
     this.#isPolling = false;
+  }
+
+  async #pollAll(elapsedMs: number): Promise<void> {
+    const slices = new Slices('handovers', this.#options, { isUrgent: true });
+    for (const handover of [...this.#pending.values()]) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      if (this.#pending.get(handover.replica) === handover && this.#isOver(handover, elapsedMs)) this.#finish(handover);
+    }
   }
 
   #isOver({ replica, machine }: PendingHandover, elapsedMs: number): boolean {
@@ -203,7 +216,10 @@ export class Handovers {
     const [first, ...later] = replica.isRemoved ? [] : deferred;
     if (first?.state.replicas.includes(this.#options.nodeId) === true) replicas.update(replica, first);
     else if (first !== undefined) replicas.remove(replica.topicId, replica.partition, 'moved');
-    else if (replica.leader !== null) replicas.resign(replica);
+    else if (replica.leader !== null) {
+      assert(!handover.machine.isSupersededBy(replica.leader.leaderEpoch), 'a handover ends only an earlier leader epoch (A32)');
+      replicas.resign(replica);
+    }
     for (const desired of later) this.update(replica, desired);
     release(handover);
   }
@@ -213,14 +229,6 @@ function release(handover: PendingHandover): void {
   const { held } = handover;
   handover.held = [];
   for (const resume of held) resume();
-}
-
-function healthOf(image: MetadataImage, brokerId: NodeId): 'well' | 'sick' | 'silent' {
-  const broker = image.brokers.get(brokerId);
-  const reason = broker?.sideline?.reason;
-  // A stopping broker is fenced as soon as it may go, but finishes its handovers first.
-  if (broker === undefined || (broker.fenced && !broker.inControlledShutdown) || reason === 'silent') return 'silent';
-  return reason === undefined || reason === 'operator' ? 'well' : 'sick';
 }
 
 function causeOf(image: MetadataImage, oldLeaderId: NodeId, { replicas, isr }: PartitionState): HandoverCause {

@@ -40,7 +40,7 @@ export interface DesiredPartition {
 
 /** Notified of appends, of changes to the high watermark or log start offset, and of role changes. */
 export interface PartitionListener {
-  onAppended?(partition: Partition): void;
+  onAppended?(partition: Partition, sizeBytes: number): void;
   onHighWatermark?(partition: Partition): void;
   onLogStart?(partition: Partition): void;
   onRoleChanged?(partition: Partition): void;
@@ -80,6 +80,8 @@ export class Partition {
   compactionLimit: Offset = Infinity;
   /** The epoch of the newest election of another replica. This one appends nothing in an earlier epoch. */
   minLeaderEpoch: LeaderEpoch = -1;
+  /** The end of the last batch that this replica appended for a producer with `acks=0` or `acks=1`. */
+  acksOneEndOffset: Offset = 0;
   readonly bounds = new PartitionBounds(this);
   readonly reader = new PartitionReader(this);
   readonly visibility: Visibility;
@@ -95,6 +97,8 @@ export class Partition {
   #isRefetching = false;
   #lastKnownHighWatermark: Offset = 0;
   #hasReplicated = false;
+  /** Null unless writes are held. A hold comes from a follower's fetch, or from the broker's stop. */
+  #hold: { count: number; readonly ended: Promise<void>; readonly end: () => void } | null = null;
 
   constructor(key: { topicName: string; topicId: string; partition: number }, desired: DesiredPartition, host: PartitionHost) {
     this.topicName = key.topicName;
@@ -207,7 +211,7 @@ export class Partition {
     }
     const { clock } = this.#host;
     const result = log.appendAsLeader(batches, { ...options, leaderEpoch: leader.leaderEpoch, nowMs: clock.wallMs() });
-    if (result.kind === 'appended') this.#onAppended(leader);
+    if (result.kind === 'appended') this.#onAppended(leader, batches.length);
     return result;
   }
 
@@ -221,12 +225,29 @@ export class Partition {
       if (error instanceof StorageError && log.isOffline) this.#host.onStorageFailure(this, error);
       throw error;
     }
-    this.#onAppended(leader);
+    this.#onAppended(leader, batches.length);
   }
 
-  #onAppended(leader: PartitionLeader): void {
+  #onAppended(leader: PartitionLeader, sizeBytes: number): void {
     leader.onLocalProgress(this.#host.clock.monotonicMs());
-    for (const listener of this.#listeners) listener.onAppended?.(this);
+    for (const listener of this.#listeners) listener.onAppended?.(this, sizeBytes);
+  }
+
+  /** A promise for the end of all calls of `holdWrites`, or null if there are none. */
+  get whenHoldEnds(): Promise<void> | null {
+    return this.#hold?.ended ?? null;
+  }
+
+  /** Holds the writes that would not wait for a follower, until the returned function is called. It must be called only once. */
+  holdWrites(): () => void {
+    let end = (): void => undefined;
+    const hold = (this.#hold ??= { count: 0, ended: new Promise<void>((resolve) => (end = resolve)), end });
+    hold.count++;
+    return () => {
+      if (--hold.count > 0) return;
+      this.#hold = null;
+      hold.end();
+    };
   }
 
   /**

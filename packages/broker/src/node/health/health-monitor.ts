@@ -6,6 +6,7 @@ import { surveyHealth, type HealthSurvey, type NodeReport } from '@jackdaw/clien
 import type { LogManager } from '@jackdaw/log';
 import type { PartitionName } from '../../core/replica/replica-events.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
+import type { UncommittedTails } from '../../core/replica/uncommitted-tails.ts';
 import type { Maintenance } from '../../core/storage/maintenance.ts';
 import type { SicknessWatch } from '../sickness-watch.ts';
 import { checkAddresses, type AddressCheck } from './address-check.ts';
@@ -15,7 +16,7 @@ import type { RequestOutcomes } from './request-outcomes.ts';
 
 export interface HealthMonitorParts extends PeerSourceParts {
   readonly logManager: LogManager;
-  readonly replica: { readonly replicas: Pick<ReplicaManager, 'get'> };
+  readonly replica: { readonly replicas: Pick<ReplicaManager, 'get'>; readonly tails: Pick<UncommittedTails, 'handoverMs'> };
   readonly sickness: SicknessWatch;
   readonly outcomes: RequestOutcomes;
   readonly maintenance: Pick<Maintenance, 'cleaner'>;
@@ -35,6 +36,7 @@ export class HealthMonitor {
   report(mayName: (topic: string) => boolean = () => false): NodeReport {
     const { environment, core, services, sickness, outcomes, maintenance } = this.#parts;
     const { slowestLogDir, fsyncMs, laggingReplicas } = sickness.latest;
+    const { handoverMs } = this.#parts.replica.tails;
     return {
       clusterId: services.clusterId(),
       nodeId: environment.config.nodeId,
@@ -46,6 +48,8 @@ export class HealthMonitor {
       slowestLogDir,
       fsyncMs,
       loopBusyPercent: Math.round(100 * sickness.loopBusyShare),
+      handoverMs: handoverMs === Infinity ? -1 : Math.min(Math.round(handoverMs), 2 ** 31 - 1),
+      handoverTimeoutMs: environment.config.view.number('jackdaw.handover.timeout.ms'),
       laggingReplicas: laggingReplicas.map(({ brokerId, lagMs }) => ({ brokerId, lagMs })),
       symptoms: [
         ...outcomes.symptoms.map((symptom) => ({ ...symptom, topics: symptom.topics.filter(mayName) })),

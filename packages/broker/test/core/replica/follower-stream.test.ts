@@ -20,6 +20,7 @@ class FakePartition {
   readonly leader = {
     highWatermark: 0,
     committedIsr: new Set<number>(),
+    maximalIsr: new Set([1, 2]),
     checkFetchStart: () => ({ kind: 'accepted' }),
     onFollowerPosition: () => undefined,
     follower: () => undefined,
@@ -29,6 +30,8 @@ class FakePartition {
     logStartOffset: 0,
     logEndOffset: 1e6,
   };
+  readonly bounds = this.log;
+  holds = 0;
   readonly reader = {
     read: (_role: unknown, { fetchOffset, maxBytes }: { fetchOffset: number; maxBytes: number }) => {
       const records = Math.min(Math.max(1, Math.floor(maxBytes / recordBytes)), this.log.logEndOffset - fetchOffset);
@@ -51,9 +54,14 @@ class FakePartition {
     this.#listeners.delete(listener);
   }
 
+  holdWrites(): () => void {
+    this.holds++;
+    return () => void this.holds--;
+  }
+
   append(records: number): void {
     this.log.logEndOffset += records;
-    for (const listener of this.#listeners) listener.onAppended?.(this as unknown as Partition);
+    for (const listener of this.#listeners) listener.onAppended?.(this as unknown as Partition, records * recordBytes);
   }
 }
 
@@ -144,6 +152,53 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
   const total = (): number => [...sent.values()].reduce((sum, bytes) => sum + bytes, 0);
   return { localReplicas, sent, throttle, turn, fire, open, acknowledge, total, opened };
 }
+
+/** Returns a stream whose follower is in sync, and has the whole log. */
+function inSyncStream(): ReturnType<typeof newStream> & { readonly replica: FakePartition } {
+  const stream = newStream(1);
+  const [replica = assert.fail()] = stream.localReplicas;
+  replica.isAwaited = true;
+  replica.log.logEndOffset = 0;
+  stream.open([0]);
+  return { ...stream, replica };
+}
+
+test('A32: writes are held while the leader is several reads behind a follower that is ready', () => {
+  const { replica, turn, total } = inSyncStream();
+  replica.append(200);
+  assert.equal(replica.holds, 0);
+  replica.append(200);
+  assert.equal(replica.holds, 1);
+  turn();
+  assert.deepEqual([replica.holds, total()], [0, 400 * recordBytes]);
+});
+
+test('A33: writes are not held for a follower whose window is full', () => {
+  const { replica, turn } = inSyncStream();
+  replica.append(30_000);
+  turn();
+  assert.equal(replica.holds, 0);
+  replica.append(30_000);
+  assert.equal(replica.holds, 0);
+});
+
+test('A33: writes are not held for a follower outside the ISR', () => {
+  const { replica } = inSyncStream();
+  replica.leader.maximalIsr.delete(2);
+  replica.append(1_000);
+  assert.equal(replica.holds, 0);
+});
+
+test('A33: a hold times out while the leader waits for its disk, and does not begin again until it has sent something', () => {
+  const { replica, turn, fire } = inSyncStream();
+  Object.assign(replica.reader, { read: () => new Promise(() => undefined) });
+  replica.append(1_000);
+  turn();
+  assert.equal(replica.holds, 1);
+  fire();
+  replica.append(1_000);
+  assert.equal(replica.holds, 0);
+});
 
 test('lagging partitions share a small window round-robin, leaving the rest to in-sync partitions', () => {
   const { localReplicas, sent, turn, open, acknowledge, total } = newStream(101);

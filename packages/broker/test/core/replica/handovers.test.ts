@@ -35,6 +35,7 @@ function newReplica(nodeId: number, level = 6) {
         quietMs: link.isRecent ? 0 : Infinity,
       }),
     },
+    plannedLimitMs: () => 20_000,
     onIncomplete: () => events.push('incomplete'),
   } as never);
   return {
@@ -47,6 +48,8 @@ function newReplica(nodeId: number, level = 6) {
     isHolding: (): boolean => handovers.whenWritesResume(replica as never) !== null,
     elect: (isr = [1, 2, 3]): void =>
       handovers.update({} as never, { state: { leader: 2, leaderEpoch: 1, replicas: [1, 2, 3], isr } } as never),
+    electAgain: (): void =>
+      handovers.update({} as never, { state: { leader: 1, leaderEpoch: 2, replicas: [1, 2, 3], isr: [1, 2, 3] } } as never),
     notifyFrom: (followerId: number, isPlanned: boolean): void =>
       handovers.onElection(replica as never, followerId, { leaderId: 2, leaderEpoch: 1, isPlanned }),
     pass: async (durationMs = 50): Promise<void> => {
@@ -69,6 +72,15 @@ test('A32: a leader that has not seen the election hands over on the notice of i
   old.successor.fetchOffset = 10;
   await old.pass();
   assert.deepEqual(old.events, ['resigned']);
+});
+
+test('A32: a snapshot that names the old leader again ends its handover, which then resigns nothing', async () => {
+  const old = newReplica(1);
+  old.notifyFrom(3, true);
+  old.electAgain();
+  assert.equal(old.isHolding(), false);
+  await old.pass(2 * handoverStallMs);
+  assert.deepEqual(old.events, ['new role']);
 });
 
 test('A32: in a planned move, the old leader also waits until its last records are committed', async () => {

@@ -59,7 +59,7 @@ class Leader {
 
   writeOf(acks: number, connection: object = this.connection): Write {
     return {
-      replica: { leader: { maximalIsr: this.isr, checkAppend: () => 0 } },
+      replica: { leader: { maximalIsr: this.isr, checkAppend: () => 0 }, whenHoldEnds: null },
       acks,
       origin: { kind: 'client', connection },
     } as never;

@@ -2,12 +2,14 @@
  * `jackdaw cluster restart-safe [ID | --machine NAME]`: checks whether a broker, or all brokers of a machine, can be stopped
  * now, for rolling-restart scripts.
  *
- * Exits with code 0 if, without them, every partition keeps `min.insync.replicas` and the quorum keeps a majority. It reads only
- * current metadata, and does not count on a node that is sick, stale or unreachable.
+ * Exits with code 0 if, without them, every partition keeps `min.insync.replicas` and the quorum keeps a majority, and they can
+ * hand over their `acks=1` records in time. It reads only current metadata, and does not count on a node that is sick, stale or
+ * unreachable.
  *
  * Partitions that any restart would interrupt, and a quorum of one or two voters, are listed but do not affect the result.
  */
 import {
+  apis,
   describeQuorum,
   hasHiddenTopics,
   sickBrokerRemedy,
@@ -55,6 +57,15 @@ interface Verdict {
   readonly interruptsQuorum?: true;
   /** Describes the nodes that are sick, sidelined, stale or unreachable. Present if there are any. */
   readonly faults?: readonly string[];
+  /** The brokers whose handover would time out. Present if there are any. */
+  readonly backlogs?: readonly Backlog[];
+}
+
+interface Backlog {
+  readonly broker: number;
+  /** The estimated duration of the handover, or null if the followers make no progress. */
+  readonly handoverMs: number | null;
+  readonly timeoutMs: number;
 }
 
 interface CheckedMachine {
@@ -71,6 +82,7 @@ interface NamedPartition extends SyncedPartition {
 }
 
 const pollIntervalMs = 500;
+const reportTimeoutMs = 5_000;
 const noController = 'no controller responds';
 const noCurrentBroker = 'no reachable broker has current metadata';
 
@@ -121,8 +133,9 @@ async function checkBroker(survey: ClusterSurvey, broker: number | null): Promis
     restartVerdict(partition, mayStop, sick),
   );
   const quorum = quorumObstacle(described, survey, broker === null ? null : [broker]);
-  const safe = atRisk.length === 0 && quorum === null;
-  return { safe, broker, atRisk, interrupted, quorum, ...quorumInterruption(described, mayStop), ...faultsOf(survey) };
+  const late = await backlogsOf(survey, mayStop);
+  const safe = atRisk.length === 0 && quorum === null && late.backlogs === undefined;
+  return { safe, broker, atRisk, interrupted, quorum, ...quorumInterruption(described, mayStop), ...faultsOf(survey), ...late };
 }
 
 async function checkMachine(survey: ClusterSurvey, machine: string): Promise<Verdict> {
@@ -144,8 +157,9 @@ async function checkMachine(survey: ClusterSurvey, machine: string): Promise<Ver
   );
   const localVoters = voters.get(machine) ?? [];
   const quorum = quorumObstacle(described, survey, localVoters);
+  const late = await backlogsOf(survey, (id) => stopping.has(id));
   return {
-    safe: atRisk.length === 0 && quorum === null,
+    safe: atRisk.length === 0 && quorum === null && late.backlogs === undefined,
     broker: null,
     machine: { name: machine, brokers: [...stopping], concentrated },
     atRisk,
@@ -153,7 +167,26 @@ async function checkMachine(survey: ClusterSurvey, machine: string): Promise<Ver
     quorum,
     ...quorumInterruption(described, (id) => localVoters.includes(id)),
     ...faultsOf(survey),
+    ...late,
   };
+}
+
+/** Asks the brokers that would stop for their estimates. A broker without one, such as that of an older release, passes. */
+async function backlogsOf(survey: ClusterSurvey, mayStop: (id: number) => boolean): Promise<Pick<Verdict, 'backlogs'>> {
+  const { cluster, brokers, unreachableBrokers } = survey;
+  const asked = brokers.filter(({ nodeId, isFenced }) => mayStop(nodeId) && !isFenced && !unreachableBrokers.includes(nodeId));
+  const backlogOf = async ({ nodeId }: DescribedBroker): Promise<Backlog[]> => {
+    const report = await cluster
+      .limitedTo([nodeId])
+      .callNode(nodeId, apis.describeHealth, { wantsAddressCheck: false }, { timeoutMs: reportTimeoutMs })
+      .catch(() => null);
+    if (report === null || (report.handoverMs >= 0 && report.handoverMs <= report.handoverTimeoutMs)) return [];
+    return [
+      { broker: nodeId, handoverMs: report.handoverMs < 0 ? null : report.handoverMs, timeoutMs: report.handoverTimeoutMs },
+    ];
+  };
+  const backlogs = (await Promise.all(asked.map(backlogOf))).flat();
+  return backlogs.length === 0 ? {} : { backlogs };
 }
 
 /** Resolves to null if the metadata may be stale. */
@@ -254,10 +287,23 @@ function linesOf(verdict: Verdict): string[] {
       : [`Would fall below min.insync.replicas, or lose the last healthy replica: ${someNames(atRisk)}`]),
     ...(concentrated.length === 0 ? [] : [`Too many replicas on this machine: ${someNames(concentrated)}; ${remedy}`]),
     ...(quorum === null ? [] : [quorumLine(quorum)]),
+    ...(verdict.backlogs ?? []).map(backlogLine),
     ...(verdict.faults ?? []).map((fault) => `Note: ${fault}`),
     ...(interrupted.length === 0 ? [] : [`Unavailable during any restart of their broker: ${someNames(interrupted)}`]),
     ...(verdict.interruptsQuorum === true ? [noControllerNote] : []),
   ];
+}
+
+function backlogLine({ broker, handoverMs, timeoutMs }: Backlog): string {
+  if (handoverMs === null) {
+    return `Broker ${broker} would lose acks=1 records that its followers have stopped copying; see \`jackdaw cluster health\``;
+  }
+  const [neededSeconds, limitSeconds] = [Math.ceil(handoverMs / 1_000), timeoutMs / 1_000];
+  return (
+    `Broker ${broker} would need about ${neededSeconds} s to hand over its acks=1 records, ` +
+    `but gives up after ${limitSeconds} s. Slow the producers down until the followers catch up, ` +
+    "or raise jackdaw.handover.timeout.ms and the broker's stop timeout"
+  );
 }
 
 function quorumLine(obstacle: string): string {
