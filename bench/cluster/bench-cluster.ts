@@ -33,6 +33,8 @@ export interface ClusterShape {
   readonly hasConsole?: boolean;
   /** The modelled volume that each broker gets. By default the brokers use the local disk as it is. */
   readonly volume?: NetworkVolume;
+  /** Returns the modelled volume of one node, if they differ. */
+  readonly volumeOf?: (nodeId: number) => NetworkVolume | undefined;
 }
 
 const pollIntervalMs = 10;
@@ -80,7 +82,7 @@ export class BenchCluster {
         new BrokerProcess(
           node.nodeId,
           join(node.directory, 'output.log'),
-          onVolume(side.command(node, plan), shape.volume, node.directory),
+          onVolume(side.command(node, plan), shape.volumeOf?.(node.nodeId) ?? shape.volume, node.directory),
         ),
     );
     const bootstrap = plan.nodes.map(({ port }) => `127.0.0.1:${port}`).join(',');

@@ -10,6 +10,7 @@ import { produce100B } from './p03-produce-100b.ts';
 import { singleRecords } from './p04-single-records.ts';
 import { smallBatches } from './p04-small-batches.ts';
 import { consume1Kib, consumeAfterRestart } from './p05-consume.ts';
+import { acks1Followers } from './p06-acks1-followers.ts';
 import { acks1Latency } from './p06-acks1-latency.ts';
 import { latency } from './p06-latency.ts';
 import { manyPartitions, manyPartitionsOnOneBroker } from './p07-many-partitions.ts';
@@ -44,6 +45,7 @@ export const works: readonly Workload[] = [
   singleRecords,
   latency,
   acks1Latency,
+  ...acks1Followers,
   groups,
   ...transactions,
   loadSweep,
