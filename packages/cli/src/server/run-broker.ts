@@ -46,6 +46,7 @@ export async function runBroker({ config, warnings }: GoodConfig, options: RunOp
     throw explainStart(error, config);
   });
   if (broker === null) return;
+  crashLoop.onStarted();
   process.once('exit', () => {
     if (broker.diskStallMs >= maxExitStallMs) killSelf();
   });

@@ -6,8 +6,8 @@
  * while. At the limit, the next start fails and reports the last error. Being killed, losing power or shutting down does not
  * count as a crash.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { removeFile } from '@jackdaw/log/system-files';
 import { CommandError } from '../../failure.ts';
 
@@ -25,6 +25,8 @@ export class CrashLoop {
   readonly #path: string;
   readonly #startedMs: number;
   readonly #nowMs: () => number;
+  /** Identifies the directory in which the broker has started, or is null until it has. */
+  #directoryId: string | null = null;
 
   /** `nowMs` must be a monotonic clock. */
   constructor(directory: string, nowMs: () => number) {
@@ -46,8 +48,18 @@ export class CrashLoop {
     );
   }
 
+  /** From now on, the file is left alone if another volume takes the directory's place (B20). */
+  onStarted(): void {
+    this.#directoryId = idOf(dirname(this.#path));
+  }
+
+  get #isReplaced(): boolean {
+    return this.#directoryId !== null && this.#directoryId !== idOf(dirname(this.#path));
+  }
+
   /** Records a crash. Never throws, because the disk may be the cause of the crash. */
   onCrash(error: unknown): void {
+    if (this.#isReplaced) return;
     const isFast = this.#nowMs() - this.#startedMs < fastCrashMs;
     const count = isFast ? readCrashes(this.#path).count + 1 : 0;
     const crashes: Crashes = { count, lastError: describe(error) };
@@ -66,10 +78,19 @@ export class CrashLoop {
 
   reset(): void {
     try {
-      removeFile(this.#path);
+      if (!this.#isReplaced) removeFile(this.#path);
     } catch {
       // The old count remains, which at worst makes the limit trigger early.
     }
+  }
+}
+
+function idOf(directory: string): string {
+  try {
+    const { dev, ino } = statSync(directory);
+    return `${dev}:${ino}`;
+  } catch {
+    return 'missing';
   }
 }
 
