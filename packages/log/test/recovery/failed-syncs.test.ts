@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StorageError, type Fs } from '../../src/disk/fs.ts';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
-import { failureMarkerFile, journalFiles } from '../../src/files/file-names.ts';
+import { failureMarkerFile, journalFiles, recoveryPointFile } from '../../src/files/file-names.ts';
 import { defaultLogConfig, type LogConfig } from '../../src/log-config.ts';
 import type { LogManager } from '../../src/manager/log-manager.ts';
 import { dying, keyOf, nextTurn, openSeveral, unthrottled } from '../directory-support.ts';
@@ -96,11 +96,14 @@ for (const hasMarker of [true, false]) {
     }));
 }
 
+/** The number of syncs that succeed in `failSettling`. It is searched for only once. */
+let syncsBeforeSettling = 12;
+
 /** Returns a disk on which the sync of a segment with journaled records has failed, and the marker was refused. */
 async function failSettling(): Promise<{ disk: MemoryFs; acknowledged: Acknowledged }> {
-  for (let failSyncAfter = 12; ; failSyncAfter++) {
+  for (; ; syncsBeforeSettling++) {
     const disk = newDisk();
-    const acknowledged = await runWorkload(disk, failSyncAfter);
+    const acknowledged = await runWorkload(disk, syncsBeforeSettling);
     assert.equal(disk.failSyncAfter, null);
     disk.crash('processOnly', prng);
     disk.unlink(`/one/${failureMarkerFile}`);
@@ -177,6 +180,24 @@ test('in page-cache mode, the failure marker makes a restart rewrite and sync th
   await open(disk.mount(), pageCache);
   disk.crash('loseUnsynced', prng);
   assert.equal(logOf(await open(disk.mount(), pageCache), 'a').logEndOffset, 3);
+});
+
+test('with the marker and no recovery points, even a cleanly closed log is rewritten, as the upgrade notes promise', async () => {
+  const disk = newDisk();
+  const first = await open(disk.mount());
+  const log = await first.getOrCreate(keys[0]!, config);
+  append(log, batchOf(['only in the cache']));
+  const records = await readAll(log);
+  // An earlier release did not notice this failure after its restart.
+  const file = disk.open(`${log.directory}/${'0'.repeat(20)}.log`, 'write');
+  disk.failSyncAfter = 0;
+  assert.throws(() => disk.dataSyncNow(file), StorageError);
+  disk.close(file);
+  await first.shutdown({ brokerEpoch: 1 });
+  disk.close(disk.open(`/one/${failureMarkerFile}`, 'write'));
+  disk.unlink(`/one/${recoveryPointFile}`);
+  assert.equal((await open(disk.mount())).damagedLogs, 0);
+  await expectAfterPowerCut(disk, new Map([[log.name, records]]), 'after the rewrite');
 });
 
 test('the copy of a moving log is rewritten after its sync has failed', async () => {
