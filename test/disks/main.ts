@@ -6,6 +6,7 @@
  * `--only` takes file systems, faults, and rows such as `xfs-full`. `--program` is the `jackdaw.js` of another build, whose
  * brokers are tested instead. Exits with 1 if a check fails, and with 77 if this machine cannot mount any of the file systems.
  */
+import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { tableOf, verdictOf } from '../faults/report.ts';
@@ -17,7 +18,18 @@ import { volumeRow } from './volume-row.ts';
 import { fileSystems } from './volumes.ts';
 
 // Exit explicitly, because a failed row may have left handles open.
-process.exit(await main());
+process.exit(runInOwnNamespace() ?? (await main()));
+
+/**
+ * Runs this program again in a mount namespace of its own, and returns its exit code. Returns null if that is done or impossible.
+ * Otherwise a service that starts meanwhile could get a copy of the mounts, which would keep their page cache after an unmount.
+ */
+function runInOwnNamespace(): number | null {
+  const marker = 'DISKS_TEST_HAS_NAMESPACE';
+  if (marker in process.env || spawnSync('unshare', ['--mount', 'true']).status !== 0) return null;
+  const env = { ...process.env, [marker]: 'true' };
+  return spawnSync('unshare', ['--mount', ...process.argv], { env, stdio: 'inherit' }).status ?? 1;
+}
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
