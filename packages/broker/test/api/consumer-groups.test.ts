@@ -35,7 +35,14 @@ function brokerWith(settings: ReadonlyMap<string, string> = new Map(), level = 1
   return {
     image: () => ({ features: new Map([[groupVersionFeature, level]]) }),
     config: { view: new ConfigView(settings) },
-    groups: { shardOf: () => shard, now: () => ({}), growthOf: () => 0, tryGrow: () => null },
+    groups: {
+      shardOf: () => shard,
+      partitionOf: () => 0,
+      isLoaded: () => true,
+      now: () => ({}),
+      growthOf: () => 0,
+      tryGrow: () => null,
+    },
   } as unknown as BrokerServices;
 }
 
