@@ -46,11 +46,20 @@ export async function transpile(isNeeded) {
   const { transform } = await import('esbuild');
   const { target, verbatimModuleSyntax } = JSON.parse(readFileSync(`${root}tsconfig.base.json`, 'utf8')).compilerOptions;
   const tsconfigRaw = JSON.stringify({ compilerOptions: { target, verbatimModuleSyntax } });
+  // Node.js requires the attribute of a JSON import, which esbuild would remove for this target.
+  const supported = { 'import-attributes': true };
   /** @param {string} source */
   const transpileFile = async (source) => {
     const readTime = new Date();
     const text = readFileSync(root + source, 'utf8');
-    const options = /** @type {const} */ ({ loader: 'ts', sourcefile: source, target, tsconfigRaw, logLevel: 'error' });
+    const options = /** @type {const} */ ({
+      loader: 'ts',
+      sourcefile: source,
+      target,
+      supported,
+      tsconfigRaw,
+      logLevel: 'error',
+    });
     const code = source.endsWith('.ts') ? (await transform(text, options)).code.replace(relativeImport, '$1"$2.js"') : text;
     write(outputOf(source), code);
     // An edit since the source was read must leave the module outdated.
