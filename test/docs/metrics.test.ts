@@ -25,7 +25,7 @@ import { root } from './manual.ts';
 const page = readFileSync(`${root}docs/reference/metrics.md`, 'utf8');
 /** The labels of each documented metric, keyed by metric name. */
 const described = new Map(
-  [...page.matchAll(/^\| `([a-z_]+)` \|([^|]*)\|/gm)].map(([, name = '', labels = '']) => [name, labels.match(/\w+/g) ?? []]),
+  [...page.matchAll(/^\| `([a-z\d_]+)` \|([^|]*)\|/gm)].map(([, name = '', labels = '']) => [name, labels.match(/\w+/g) ?? []]),
 );
 
 const finding = 'jackdaw_health_finding';
@@ -127,7 +127,7 @@ async function fetchAsShareMember(): Promise<void> {
 }
 
 function addMetricLine(line: string): void {
-  const [, full = '', labels = ''] = /^([a-z_]+)(?:\{(.*)\})? \S+$/.exec(line) ?? [];
+  const [, full = '', labels = ''] = /^([a-z\d_]+)(?:\{(.*)\})? \S+$/.exec(line) ?? [];
   if (full === '') return;
   const name = full.replace(/(_seconds)_(bucket|sum|count)$/, '$1');
   const known = served.get(name) ?? new Set();
@@ -147,7 +147,7 @@ test('the documented metrics and labels are exactly those that brokers expose', 
 });
 
 test('the queries use only metrics that exist', () => {
-  const queried = [...page.matchAll(/\b((?:kafka|jackdaw)_[a-z_]+)\b/g)].map(([, name = '']) => name.replace(/_bucket$/, ''));
+  const queried = [...page.matchAll(/\b((?:kafka|jackdaw)_[a-z\d_]+)\b/g)].map(([, name = '']) => name.replace(/_bucket$/, ''));
   assert.deepEqual(
     [...new Set(queried)].filter((name) => !described.has(name) && !name.endsWith('_')),
     [],

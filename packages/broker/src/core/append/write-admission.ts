@@ -21,6 +21,9 @@
  *
  * The rows for acks=1 alone apply only if the ISR has another replica, which could take over. Before its batches get here, a
  * whole request may wait briefly for a new topic's metadata or log (`api/shared/pending-leadership.ts`).
+ *
+ * The rules are tested with their sources, in `peer-contact.test.ts`, `broker-lifecycle.test.ts` and `isolated-leader.test.ts`,
+ * and together in the simulator's `handover` scenarios.
  */
 import { sometimes, type Clock } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
