@@ -11,6 +11,8 @@ import { userStateDirectory } from './state.ts';
 type Env = Readonly<Record<string, string | undefined>>;
 
 export const defaultPort = 9092;
+/** Recorded in place of a directory once a cluster that records nothing, such as one in containers, has been seen on the port. */
+export const unknownOwner = '-';
 
 export function recordDefaultPortOwner(directory: string, env: Env): void {
   try {

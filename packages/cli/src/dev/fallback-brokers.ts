@@ -5,7 +5,7 @@
  * port, and it uses only brokers that the cluster's state file lists and that respond with its cluster id.
  */
 import { clusterIdAt } from './connection.ts';
-import { defaultPort, defaultPortOwner } from './default-port.ts';
+import { defaultPort, defaultPortOwner, recordDefaultPortOwner, unknownOwner } from './default-port.ts';
 import { likeliestDirectory } from './find-cluster.ts';
 import { loopbackAddresses, probePort } from './port-probe.ts';
 import { stateOf } from './process-identity.ts';
@@ -24,9 +24,15 @@ export interface Fallback {
 /** Returns the brokers to use instead of `localhost:port`, or undefined if the command should use that address. */
 export async function findFallback(env: Env, port = defaultPort): Promise<Fallback | undefined> {
   const owner = findOwner(env, port);
-  if (owner === undefined || !(await isUnserved(owner.state, owner.broker))) return undefined;
+  if (owner === undefined) return undefined;
   const { directory, state, broker } = owner;
   const others = state.brokers.filter((other) => other !== broker && stateOf(other.process) === 'running');
+  if (others.length === 0) return undefined;
+  if (!(await isUnserved(state, broker))) {
+    // Commands now reach the cluster that has taken the port. When that one fails, they must not return to this one.
+    if (await isTakenByOtherCluster(state, broker)) recordDefaultPortOwner(unknownOwner, env);
+    return undefined;
+  }
   const ids = await Promise.all(others.map((other) => clusterIdAt(other.port, clientSecurity(state))));
   const brokers = others.filter((_, i) => ids[i] === state.clusterId);
   if (brokers.length === 0) return undefined;
@@ -45,6 +51,7 @@ interface PortOwner {
 function findOwner(env: Env, port: number): PortOwner | undefined {
   try {
     const recorded = defaultPortOwner(env);
+    if (recorded === unknownOwner) return undefined;
     // There is no record if an earlier release started the cluster, and the record is outdated if the cluster was moved.
     return (recorded === undefined ? undefined : ownerIn(recorded, port)) ?? ownerIn(likeliestDirectory(env), port);
   } catch {
@@ -67,4 +74,8 @@ async function isUnserved(state: DevState, { process, port }: DevBroker): Promis
   if (processState === 'running') return (await clusterIdAt(port, clientSecurity(state))) === undefined;
   const statuses = await Promise.all(loopbackAddresses.map((host) => probePort(port, host)));
   return statuses.every((status) => status === 'closed');
+}
+
+async function isTakenByOtherCluster({ clusterId }: DevState, { process, port }: DevBroker): Promise<boolean> {
+  return stateOf(process) === 'stopped' && ((await clusterIdAt(port)) ?? clusterId) !== clusterId;
 }

@@ -73,6 +73,19 @@ test('there is no fallback if another program has taken the port', options, asyn
   assert.equal(await serversOf(withCluster([defaultPort, null], [servedPort, live])), undefined);
 });
 
+test('there is no fallback after another cluster has had the port, even if that one is down too', options, async () => {
+  // The embedded cluster first plays the other cluster, and then the remaining broker.
+  const env = withCluster([servedPort, null], [defaultPort, live], 'dev-other');
+  assert.equal(await serversOf(env, servedPort), undefined);
+  writeCluster(env.JACKDAW_DEV_DIR, [
+    [defaultPort, null],
+    [servedPort, live],
+  ]);
+  assert.equal(await serversOf(env), undefined);
+  recordDefaultPortOwner(env.JACKDAW_DEV_DIR, env);
+  assert.equal(await serversOf(env), cluster.bootstrapServers);
+});
+
 test('a stale or damaged state file never leads to another cluster', options, async () => {
   const exited = { pid: process.pid, startedAt: 'earlier' };
   assert.equal(await serversOf(withCluster([defaultPort, exited], [servedPort, exited])), undefined);
