@@ -68,6 +68,7 @@ const own = new Set([
   'jackdaw.console.public.metrics',
   'jackdaw.console.url',
   'jackdaw.create.topics',
+  'jackdaw.disabled.client.workarounds',
   'jackdaw.durability',
   'jackdaw.fenced.broker.listing.ms',
   'jackdaw.handover.timeout.ms',

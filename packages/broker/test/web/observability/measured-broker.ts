@@ -27,6 +27,7 @@ export function sourcesOf(state: BrokerState = {}): MetricSources {
     features: { lag: { groups: new Map([['g"1', { measured: { partitions } }]]) } },
     clock,
     groups,
+    workarounds: { switches: { counts: new Map([['kafkajs-rejoin', 2]]) } },
     transactions: { shards: () => [{ counts: () => ({ idsByStatus: new Map([['Ongoing', 3]]), appendRetries: 1 }) }] },
     image: () => image,
     config: { logDirs: ['/data/1', '/data/2'], metricsPerPartition: perPartition },
@@ -124,6 +125,7 @@ const replica = {
   throttles: { leader: { byteRate: 2_000 }, follower: { byteRate: 1_000 } },
   coordinators: {
     markers: { withoutLeader: 2 },
+    staleCommits: { ignored: 3, rejected: 1 },
     endedTransactions: { committed: 8, aborted: 5, timedOut: 4 },
     loadTimes: { groups: { stats: () => null }, transactions: { stats: () => ({ longestMs: 30, meanMs: 20 }) } },
   },

@@ -48,6 +48,8 @@ test('the page exposes the source values under the names that dashboards use', a
     'kafka_server_replicamanager_underreplicatedpartitions 1',
     'kafka_server_replicamanager_reassigningpartitions 1',
     'kafka_server_leaderreplication_byte_rate 2000',
+    'jackdaw_group_stale_commits_total{outcome="ignored"} 3',
+    'jackdaw_client_workarounds_total{workaround="kafkajs-rejoin"} 2',
     'kafka_server_followerreplication_byte_rate 1000',
     'kafka_server_replicamanager_isrshrinks_total 4',
     'kafka_server_replicamanager_isrshrinkspersec 4',
