@@ -252,8 +252,8 @@ export class ReplicaCore {
         this.#options.onRole(partition);
         this.coordinators.onRole(partition);
       },
-      servedEpoch: (topicId, partition) => {
-        const state = image().partition(topicId, partition);
+      servedEpoch: ({ topicName, topicId, partition }) => {
+        const state = image().topicByName(topicName)?.id === topicId ? image().partition(topicId, partition) : null;
         return state !== null && state.leader >= 0 ? state.leaderEpoch : null;
       },
       directoryMayDiffer: (partition) => this.directories.check(partition),

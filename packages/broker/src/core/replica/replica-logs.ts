@@ -20,8 +20,8 @@ export interface PartitionKey {
 export interface ReplicaLogsOptions extends EventLoop, GapContext {
   readonly logManager: LogManager;
   readonly logConfig: (topicName: string) => LogConfig;
-  /** Returns the partition's leader epoch, or null if it does not exist or has no leader. */
-  readonly servedEpoch: (topicId: string, partition: number) => number | null;
+  /** Returns the partition's leader epoch, or null if it has no leader, or if no topic has both this name and this id. */
+  readonly servedEpoch: (key: PartitionKey) => number | null;
   readonly events: ReplicaEvents;
 }
 
@@ -170,8 +170,8 @@ export class ReplicaLogs {
       if (localReplica !== undefined && (localReplica.log === null || localReplica.log === log)) continue;
       // Delete the log only if the metadata is at least as new. If the log has a later leader epoch, the metadata was rolled
       // back, and this may be the only copy. A quorum recovery can also roll the metadata back, but raises the epochs, so it is
-      // checked separately.
-      const epoch = servedEpoch(log.topicId, partition);
+      // checked separately. A directory with a live topic's id but another name was renamed or copied by an operator.
+      const epoch = servedEpoch({ topicName, topicId: log.topicId, partition });
       const logEpoch = log.latestEpoch() ?? -1;
       if (localReplica === undefined && epoch !== null && epoch >= logEpoch && !spansRecovery(logEpoch, epoch)) {
         this.enqueue(log.name, () => this.#removeMoved({ topicName, partition }, log));
