@@ -406,14 +406,14 @@ export class LogManager {
   }
 }
 
-/** Opens a log directory. Returns the error if its disk has failed, and throws any other error. */
+/** Opens a log directory. Returns the error if its disk has failed or has no room for the lock, and throws any other error. */
 function openDirectory(
   options: SharedOptions & Pick<LogDirectoryOptions, 'path' | 'onCopyDurable'>,
 ): LogDirectory | StorageError {
   try {
     return new LogDirectory({ ...options, onFailure: (failed, error) => options.onDirectoryOffline(failed, error) });
   } catch (error) {
-    if (error instanceof StorageError && (error.kind === 'io' || error.kind === 'notFound')) return error;
+    if (error instanceof StorageError && ['io', 'notFound', 'noSpace'].includes(error.kind)) return error;
     throw error;
   }
 }

@@ -54,6 +54,19 @@ test('KIP-112: a disk that is dead at startup is skipped, and the logs on other 
   assert.match((await readAll(logOf(await openSeveral(fs), 'a'))).toString(), /on one/);
 });
 
+test('a disk without room for its lock is skipped like a dead one, unless it is indispensable', async () => {
+  const disk = new MemoryFs();
+  await (await openSeveral(disk)).shutdown({ brokerEpoch: 1 });
+  const open: MemoryFs['open'] = (path, mode) => {
+    if (path === '/two/.lock') throw new StorageError('noSpace', path, 'ENOSPC: no space left on device');
+    return disk.open(path, mode);
+  };
+  const fs = Object.assign(disk.mount(), { open });
+  await assert.rejects(openSeveral(fs, { indispensable: '/two' }), /ENOSPC/);
+  const { failed, directories: opened } = await openSeveral(fs, { indispensable: '/one' });
+  assert.deepEqual([failed[0]?.path, opened[0]?.path], ['/two', '/one']);
+});
+
 test('KIP-112: startup fails if the indispensable disk is dead, or if all disks are', async () => {
   const fs = new MemoryFs();
   await (await openSeveral(fs)).shutdown({ brokerEpoch: 1 });
