@@ -3,7 +3,7 @@ import { utcTime, type HealthFinding } from './finding.ts';
 import type { NodeReport } from './survey.ts';
 
 const outcomeTexts: ReadonlyMap<string, string> = new Map([
-  ['repaired', 'it was repaired, and this broker has lost no records'],
+  ['repaired', 'it was repaired, and no records were lost there'],
   ['lost', 'this broker has lost records, which are gone unless another replica has them'],
 ]);
 /** A newer release may report other outcomes. */
