@@ -2,7 +2,7 @@
  * The faults in which writes do not reach the volumes of any replica: a crash, and a write-back that fails.
  */
 import assert from 'node:assert/strict';
-import { closeSync, existsSync, fdatasyncSync, openSync, readdirSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, fdatasyncSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { retryUntil, until } from '@jackdaw/harness';
@@ -69,8 +69,11 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
   await until('every broker stops', () => nodeIds.every(hasExited), { timeoutMs: exitTimeoutMs });
   pool.replenish();
 
-  // A file system that has stopped or turned read-only must be mounted again, as its operator would do. That drops the cache.
-  const stopped = nodeIds.map(volumeOf).filter((volume) => !volume.isWritable());
+  // A file system that has turned read-only, or cannot read a file, must be mounted again, as its operator would do. That drops
+  // the cache.
+  const isUsable = (nodeId: number): boolean =>
+    volumeOf(nodeId).isWritable() && segmentsIn(cluster.layoutOf(nodeId).dataDir).every(canRead);
+  const stopped = nodeIds.filter((nodeId) => !isUsable(nodeId)).map(volumeOf);
   for (const volume of stopped) volume.mountAgain();
   const markers = nodeIds.map((nodeId) => join(cluster.layoutOf(nodeId).dataDir, failureMarker));
   const marked = markers.filter((path) => existsSync(path)).length;
@@ -92,8 +95,21 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
 
 /** Makes the kernel write the segments back now, instead of within 30 seconds. Returns the number of those that failed. */
 function writeBackSegments(dataDir: string): number {
-  const segments = readdirSync(dataDir, { recursive: true, encoding: 'utf8' }).filter((name) => /-\d+\/\d+\.log$/.test(name));
-  return segments.filter((name) => !canSync(join(dataDir, name))).length;
+  return segmentsIn(dataDir).filter((path) => !canSync(path)).length;
+}
+
+function segmentsIn(dataDir: string): string[] {
+  const names = readdirSync(dataDir, { recursive: true, encoding: 'utf8' });
+  return names.filter((name) => /-\d+\/\d+\.log$/.test(name)).map((name) => join(dataDir, name));
+}
+
+function canRead(path: string): boolean {
+  try {
+    readFileSync(path);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function canSync(path: string): boolean {

@@ -40,6 +40,8 @@ const mkfsOptions: Readonly<Record<FileSystem, readonly string[]>> = {
   btrfs: ['--nodiscard'],
 };
 
+const maxShrinkAttempts = 20;
+
 const openPools = new Set<VolumePool>();
 process.on('exit', () => {
   for (const pool of openPools) pool.remove();
@@ -90,8 +92,15 @@ export class VolumePool {
   /** From now on, a write to a block that a volume has never used fails when it reaches the device. */
   exhaust(): void {
     assert(this.#isThin, 'only a thin pool can run out of space');
-    const { blocks, bfree, bsize } = statfsSync(this.#images);
-    run('mount', '-o', `remount,size=${(blocks - bfree) * bsize}`, this.#images);
+    // The new size is rejected if the kernel has written more blocks back since the pool was measured.
+    for (let attempt = 1; ; attempt++) {
+      const { blocks, bfree, bsize } = statfsSync(this.#images);
+      try {
+        return void run('mount', '-o', `remount,size=${(blocks - bfree) * bsize}`, this.#images);
+      } catch (error) {
+        if (attempt === maxShrinkAttempts) throw error;
+      }
+    }
   }
 
   replenish(): void {
