@@ -73,14 +73,17 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
   // the cache.
   const isUsable = (nodeId: number): boolean =>
     volumeOf(nodeId).isWritable() && segmentsIn(cluster.layoutOf(nodeId).dataDir).every(canRead);
-  const stopped = nodeIds.filter((nodeId) => !isUsable(nodeId)).map(volumeOf);
-  for (const volume of stopped) volume.mountAgain();
+  let remounted = 0;
   const markers = nodeIds.map((nodeId) => join(cluster.layoutOf(nodeId).dataDir, failureMarker));
   const marked = markers.filter((path) => existsSync(path)).length;
   // A start may fail on an error that no process has seen yet. A service manager would start the broker again.
   let starts = 0;
   const isServing = async (): Promise<true> => {
     for (const nodeId of nodeIds.filter(hasExited)) {
+      if (!isUsable(nodeId)) {
+        volumeOf(nodeId).mountAgain();
+        remounted++;
+      }
       if (marker === 'lost') rmSync(join(cluster.layoutOf(nodeId).dataDir, failureMarker), { force: true });
       cluster.start(nodeId);
       starts++;
@@ -90,7 +93,7 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
   };
   await retryUntil('the brokers serve again', isServing, { timeoutMs: restartTimeoutMs });
   for (const nodeId of nodeIds) cluster.allowEnd(nodeId, false);
-  return { failedSegments: failures.reduce((sum, count) => sum + count), marked, remounted: stopped.length, starts };
+  return { failedSegments: failures.reduce((sum, count) => sum + count), marked, remounted, starts };
 }
 
 /** Makes the kernel write the segments back now, instead of within 30 seconds. Returns the number of those that failed. */
