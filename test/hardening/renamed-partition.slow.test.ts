@@ -21,6 +21,6 @@ test('a renamed or copied partition directory becomes a stray, and is not delete
     readdirSync(directory)
       .filter((name) => /^(orders\.old|backup-payments)-0/.test(name))
       .map((name) => name.slice(name.lastIndexOf('-')));
-  await cluster.waitFor('both directories have been moved', () => !suffixes().includes('-0'));
+  await cluster.waitFor('both directories have been moved', () => Promise.resolve(!suffixes().includes('-0')));
   assert.deepEqual(suffixes(), ['-stray', '-stray']);
 });
