@@ -54,8 +54,8 @@ if git -C "$root" merge-base --is-ancestor ac2dc172 "$release"; then
   [ -d "$work/old/packages/log/dist/src" ] || (cd "$work/old" && node_modules/.bin/tsc -b --noCheck packages/log)
   node "$root/dist/test/upgrade/power-cut.js" "$work/old" 10
 fi
-# Releases since 0.7.0 take partitions over from a stopping leader.
-if ! $has_tls && git -C "$root" merge-base --is-ancestor a10c06765 "$release"; then
+# Releases since 0.7.0 take partitions over from a stopping leader. This is too slow for the gate, which runs without --tls.
+if $has_tls && git -C "$root" merge-base --is-ancestor a10c06765 "$release"; then
   JACKDAW_FOLLOWER_PROGRAM=$old node --test --test-force-exit --test-name-pattern='hands over a backlog' \
     "$root/dist/test/upgrade/handover.slow.test.js"
 fi

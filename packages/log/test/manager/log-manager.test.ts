@@ -519,6 +519,27 @@ test('B9: data left in the page cache by a failed sync is rewritten before it co
   }
 });
 
+test('B9: journaled records whose segment failed to sync survive, even if the disk refused the failure marker', async () => {
+  const fs = new MemoryFs();
+  const first = await open(fs.mount());
+  fs.syncDirectoryNow('/');
+  const logs = await Promise.all([0, 1].map((partition) => first.getOrCreate({ ...key, partition }, config)));
+  for (let round = 0; round < 3; round++) {
+    for (const log of logs) append(log, batchOf([`acknowledged ${round}`]));
+    await first.directories[0]?.flusher.whenIdle();
+  }
+  const [log = assert.fail()] = logs;
+  assert.ok(log.durableOffset === 3 && log.recoveryPoint < 3, 'only the journal has the latest records');
+  await first.checkpointHighWatermarks(() => 3);
+  fs.failSyncAfter = 0;
+  await assert.rejects(log.flush(), isStorageError(/offline/));
+  fs.crash('processOnly', new Prng(1));
+  fs.unlink('/data/.jackdaw-failed');
+  await (await open(fs.mount())).shutdown({ brokerEpoch: 1 });
+  fs.crash('loseUnsynced', new Prng(1));
+  assert.equal((await open(fs.mount())).get('orders', 0)?.logEndOffset, 3);
+});
+
 test('a meta.properties with a flipped bit is rejected with its path, or still has well-formed ids', async () => {
   const whole = new MemoryFs();
   (await open(whole)).abandon();
