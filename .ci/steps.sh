@@ -90,6 +90,7 @@ turn 3/4 step "Kafka Streams in a streams group" 10 program dist/test/clients/st
 turn 2/4 step "added partitions with Java, librdkafka and kafkajs" 5 program dist/test/clients/added-partitions/main.js
 turn 7/8 step "live resets with every client library" 15 program dist/test/clients/live-reset/main.js $(sized "" --slice)
 turn 3/8 step "late commits after a live reset" 6 program dist/test/clients/live-reset/late-commits.js
+turn 1/8 step "every client library reads every kind of log" 15 program dist/test/clients/log-kinds/main.js $(sized "" --slice)
 turn 5/8 step "recipes: Debezium, Iceberg, rsyslog, Prometheus and OpenTofu" 20 program dist/test/recipes/main.js
 turn 3/4 step "alerts in a running Prometheus" 10 program dist/test/alerts/live.js
 turn 6/8 step "client matrix: a slice" 25 program dist/test/clients/matrix/main.js --slice --minutes $(sized 25 5)

@@ -92,6 +92,14 @@ export function installGoContainers(version: string): Promise<Command> {
   return buildDriver(['containers.go'], version, [`github.com/testcontainers/testcontainers-go/modules/kafka@v${version}`]);
 }
 
+/** Installs the client with its reader for the kinds of log. */
+export function installGoReader({ name }: Client, version: string): Promise<Command> {
+  if (name === 'franz-go')
+    return buildDriver(['franz_reader.go', 'reader.go'], version, [`github.com/twmb/franz-go@v${version}`]);
+  if (name === 'sarama') return buildDriver(['sarama_reader.go', 'reader.go'], version, [`${saramaModule(version)}@v${version}`]);
+  return buildDriver(['kafkago_reader.go', 'reader.go'], version, [`github.com/segmentio/kafka-go@v${version}`]);
+}
+
 /** Sarama's module path moved from Shopify to IBM in 2023. */
 function saramaModule(version: string): string {
   return Number(version.split('.')[1]) < 40 ? 'github.com/Shopify/sarama' : 'github.com/IBM/sarama';
