@@ -2,7 +2,7 @@
  * Stops a broker from touching a directory that is no longer the one that it locked, as after a volume was mounted over it (B20).
  *
  * Open files still lead to the locked directory, but paths would lead to the other one, where new segments and checkpoints would
- * replace somebody else's records. So every operation on a path first checks a witness file that the guard keeps open. Reads,
+ * replace that volume's records. So every operation on a path first checks a witness file that the guard keeps open. Reads,
  * writes and syncs of open files are not checked, and the directory can still be replaced between a check and its operation.
  */
 import { join, sep } from 'node:path';

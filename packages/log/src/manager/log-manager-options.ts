@@ -24,7 +24,7 @@ export interface PartitionKey {
 
 export interface LogManagerOptions {
   fs: Fs;
-  /** The guard that `fs` belongs to. It is told of each locked directory. By default, directories are not checked. */
+  /** The guard that `fs` belongs to. It watches each locked directory. By default, directories are not checked. */
   volumes?: VolumeGuard | undefined;
   clock: Clock;
   /** `log.dirs`. */
