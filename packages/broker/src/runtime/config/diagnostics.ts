@@ -41,6 +41,11 @@ export class ConfigDiagnostics {
     this.#origins = origins;
   }
 
+  /** Whether the configuration has this key, which may be one that Jackdaw does not declare. */
+  isGiven(key: string): boolean {
+    return this.#origins.has(key);
+  }
+
   /** Records an error for `key`. `problem` should include the remedy. */
   error(key: string, problem: string): void {
     this.errors.push(`${settingText(key, this.#view.textByName(key), this.#origins.get(key))}: ${problem}`);

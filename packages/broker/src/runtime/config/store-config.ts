@@ -34,14 +34,20 @@ type BooleanOption = 'isPathStyle' | 'gcsUsesDefaultCredentials';
 /** One of the plug-in's storage back ends. */
 interface Backend {
   readonly scheme: string;
+  /** The name of the plug-in's class, without its package. */
+  readonly className: string;
   readonly bucketAlias: BrokerKey;
   readonly aliases: readonly (readonly [alias: BrokerKey, key: BrokerKey])[];
 }
 
-/** If the configuration names several buckets, the first of these is used. */
+/**
+ * If the configuration names several buckets, the first of these is used, even if the plug-in's class names another. Following
+ * the class would move a running cluster away from its objects.
+ */
 const backends: readonly Backend[] = [
   {
     scheme: 's3://',
+    className: 'S3Storage',
     bucketAlias: 'rsm.config.storage.s3.bucket.name',
     aliases: [
       ['rsm.config.storage.s3.region', optionKeys.region],
@@ -54,6 +60,7 @@ const backends: readonly Backend[] = [
   },
   {
     scheme: 'az://',
+    className: 'AzureBlobStorage',
     bucketAlias: 'rsm.config.storage.azure.container.name',
     aliases: [
       ['rsm.config.storage.azure.endpoint.url', optionKeys.endpoint],
@@ -65,6 +72,7 @@ const backends: readonly Backend[] = [
   },
   {
     scheme: 'gs://',
+    className: 'GcsStorage',
     bucketAlias: 'rsm.config.storage.gcs.bucket.name',
     aliases: [
       ['rsm.config.storage.gcs.endpoint.url', optionKeys.endpoint],
@@ -76,6 +84,10 @@ const backends: readonly Backend[] = [
 ];
 const prefixAlias = 'rsm.config.key.prefix';
 const rateAlias = 'rsm.config.upload.rate.limit.bytes.per.second';
+
+const classKey = 'rsm.config.storage.backend.class';
+/** The plug-in's sources of S3 credentials that Jackdaw does not read. */
+const unreadCredentialKeys = ['rsm.config.storage.aws.credentials.file', 'rsm.config.storage.aws.credentials.provider.class'];
 
 const kindNames = { directory: 'a directory', s3: 'on S3', azure: 'on Azure', gcs: 'on Google Cloud' } as const;
 
@@ -101,6 +113,7 @@ export function applyStoreAliases(settings: Settings): void {
   }
   if (!backends.some(({ bucketAlias }) => values.has(bucketAlias))) warnIgnored([prefixAlias], ' without the name of a bucket');
   const prefix = values.get(prefixAlias)?.trim() ?? '';
+  const hasOwnUrl = values.has(optionKeys.url);
   for (const { scheme, bucketAlias } of backends)
     copy(bucketAlias, optionKeys.url, (name) => `${scheme}${name.trim()}/${prefix}`);
   const kind = storeKindOf(values.get(optionKeys.url)?.trim() ?? '');
@@ -113,6 +126,19 @@ export function applyStoreAliases(settings: Settings): void {
       );
   }
   copy(rateAlias, 'remote.log.manager.copy.max.bytes.per.second');
+  if (!hasOwnUrl) warnIfClassDiffers(settings);
+}
+
+function warnIfClassDiffers(settings: Settings): void {
+  const className = settings.values.get(classKey)?.trim().split('.').at(-1);
+  const named = backends.find((backend) => backend.className === className);
+  const used = backends.find(({ bucketAlias }) => settings.values.has(bucketAlias));
+  if (named === undefined || used === undefined || named === used) return;
+  settings.warn(
+    `${classKey} names ${named.className}, but the store is ${kindNames[storeKindOf(used.scheme)]}, because ` +
+      `${used.bucketAlias} is set. If this cluster has no objects there yet, remove that key and set ${named.bucketAlias}; ` +
+      'otherwise remove the class',
+  );
 }
 
 /** Returns null if no store is configured, or after recording an error. */
@@ -157,7 +183,9 @@ export function storeSettingsOf(
     (message) => diagnostics.warn(message),
   );
   if (!resolved.ok) {
-    diagnostics.error(optionKeys[resolved.option], resolved.error);
+    const unread = unreadCredentialKeys.filter((key) => resolved.option === 'accessKeyId' && diagnostics.isGiven(key));
+    const note = unread.length === 0 ? '' : `Jackdaw does not read ${unread.join(' or ')}; `;
+    diagnostics.error(optionKeys[resolved.option], note + resolved.error);
     return null;
   }
   const { settings } = resolved;

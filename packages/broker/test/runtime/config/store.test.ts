@@ -128,3 +128,22 @@ test('an error does not repeat a secret that was put into the wrong key', () => 
     assert.doesNotMatch(loaded.errors.join(), /TOPSECRET/);
   }
 });
+
+test("a plug-in class for another cloud than the bucket's causes a warning, and does not switch the store", () => {
+  const ofAzure = ['container.name=events', 'account.name=acme', 'account.key=a2V5'].map((setting) => `azure.${setting}`);
+  const loadWith = (className: string): ReturnType<typeof load> => {
+    const settings = [...ofAzure, 'gcs.bucket.name=events', `backend.class=io.aiven.kafka.tieredstorage.storage.${className}`];
+    return load(['remote.log.storage.system.enable=true', ...settings.map((setting) => `rsm.config.storage.${setting}`)]);
+  };
+  const { config, warnings } = loadWith('gcs.GcsStorage');
+  assert.equal(config.store?.kind, 'azure');
+  assert.match(warnings.join('\n'), /names GcsStorage, but the store is on Azure, because \S+azure.container.name is set/);
+  assert.doesNotMatch(loadWith('azure.AzureBlobStorage').warnings.join('\n'), /backend.class names/);
+});
+
+test("the plug-in's credentials file is named in the error, or in a warning if there are other credentials", () => {
+  const sets = ['remote.log.storage.system.enable=true', 'rsm.config.storage.aws.credentials.file=/aws', ...aivenSettings];
+  assert.match(load(sets).warnings.join('\n'), /are ignored.*: rsm.config.storage.aws.credentials.file/);
+  const loaded = loadConfig({ env: {}, sets: sets.filter((set) => !set.includes('=the-')) });
+  assert.match(loaded.ok ? '' : loaded.errors.join(), /does not read rsm.config.storage.aws.credentials.file; no S3 credentials/);
+});
