@@ -72,6 +72,7 @@ export function healthySamples(nodeId: number, seconds: number): Samples {
     [`jackdaw_limit_used${limit}`]: 79,
     [`jackdaw_limit_max${limit}`]: 100,
     jackdaw_backup_failing: 0,
+    jackdaw_tier_store_failing: 0,
     ...(nodeId === 1 && { [notSidelined]: 0, [partitionLag]: 60_000, [groupLag]: 60_000, [stalledSeconds]: 10 }),
   };
 }
@@ -289,6 +290,14 @@ export const faults: readonly Fault[] = [
     withinMinutes: 5,
     labels: { instance, key: 'jackdaw.coordinator.max.bytes' },
     summary: 'host-1 uses 80% of jackdaw.coordinator.max.bytes',
+  },
+  {
+    title: 'a failing object store',
+    alert: 'TierStoreFailing',
+    samples: () => ({ jackdaw_tier_store_failing: 1 }),
+    withinMinutes: 10,
+    labels: { instance },
+    summary: 'host-1 cannot use the object store of its tiered topics, so its disks are growing',
   },
   {
     title: 'a failing backup',

@@ -65,6 +65,7 @@ const rejected: readonly (readonly [values: string, message: RegExp])[] = [
   ['store: { url: "gs://events", secretKey: key }', /set store.credentials=secret/],
   [withKey('s3://events'), /accessKeyIdKey is required/],
   [azure, /needs its client id/],
+  ['store: { url: "gs://events", azureClientId: client }', /azureClientId selects/],
   ['extraEnv: [{ name: KAFKA_CFG_NODE_ID, value: "1" }]', /extraEnv cannot set KAFKA_CFG_NODE_ID/],
   ['extraEnv: [{ name: JACKDAW_MACHINE, value: a }]', /its Kubernetes node/],
   ['extraEnv: [{ name: KAFKA_SASL_ENABLED_MECHANISMS, value: PLAIN }]', /set sasl.enabled.mechanisms in config/],
@@ -98,6 +99,13 @@ const properties: readonly (readonly [values: string, key: string, expected: str
   ['store: { url: "gs://events", credentials: workload }', 'jackdaw.store.instance.metadata.url', 'http://169.254.169.254'],
   [withKey('az://events'), 'jackdaw.store.azure.account.key', `\${directory:/run/secrets/jackdaw/own:key}`],
   [withKey('gs://events'), 'jackdaw.store.gcs.credentials.path', '/run/secrets/jackdaw/own/key'],
+  [
+    'store: { url: "az://events", azureAccount: acme, credentials: node, azureClientId: id }',
+    'jackdaw.store.azure.client.id',
+    'id',
+  ],
+  ['httpProxy: http://proxy.test:3128', 'jackdaw.http.proxy', 'http://proxy.test:3128'],
+  ['httpProxy: http://me:word@proxy.test', 'jackdaw.http.proxy', `\${directory:/run/secrets/jackdaw/http-proxy:url}`],
   ['httpProxy: env', 'jackdaw.http.proxy', 'env'],
   ['console: { mode: off }', 'jackdaw.console', 'off'],
   [`${sasl}config: { super.users: "User:ops" }`, 'super.users', 'User:admin;User:broker;User:ops'],
@@ -110,6 +118,17 @@ const properties: readonly (readonly [values: string, key: string, expected: str
   ['config: { log.dirs: /var/lib/jackdaw }', 'log.dirs', '/var/lib/jackdaw'],
   [`${sasl}config: { schema.registry.port: 8081 }`, 'schema.registry.security.protocol', 'SSL'],
 ];
+
+test("a proxy's password is only in a secret that the brokers mount, and changing it restarts them", async () => {
+  const url = 'http://me:hunter2@proxy.test:3128';
+  const objects = await render(`httpProxy: ${url}`);
+  assert.doesNotMatch(JSON.stringify(objects), /hunter2/);
+  const secret = find(objects, 'Secret');
+  assert.equal(Buffer.from(secret.data?.['url'] ?? '', 'base64').toString(), url);
+  const pod = JSON.stringify(find(objects, 'StatefulSet').spec);
+  assert.ok(pod.includes(`"secretName":"${secret.metadata.name}"`) && pod.includes('/run/secrets/jackdaw/http-proxy'), pod);
+  assert.notEqual(JSON.stringify(find(await render(`httpProxy: ${url.replace('2@', '3@')}`), 'StatefulSet').spec), pod);
+});
 
 test('a workload identity on Azure labels the brokers', async () => {
   const { template } = find(await render(aks), 'StatefulSet').spec as { template: Pod };

@@ -200,12 +200,15 @@ store:
   # workload: the identity of the service account, on EKS, AKS or GKE. node: the identity of the node's virtual machine.
   # secret: a key in existingSecret. Leave it empty to give the credentials in `config` or `extraEnv`.
   credentials: ''
+  # With `credentials: node` on Azure, the client id of the managed identity to use if the node has several.
+  azureClientId: ''
   # The key in existingSecret that holds S3's secret access key, Azure's account key or Google's JSON key.
   secretKey: ''
   # The key in existingSecret that holds S3's access key id.
   accessKeyIdKey: ''
 
 # The proxy for requests to the object store and to identity providers: a URL, or env for the variables in `extraEnv`.
+# The chart keeps a URL with a login in a secret.
 httpProxy: ''
 
 serviceAccount:

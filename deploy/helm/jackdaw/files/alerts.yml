@@ -268,6 +268,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of {{ $labels.key }}'
           runbook_url: docs/reference/limits.md#limits
+      - alert: TierStoreFailing
+        expr: last_over_time(jackdaw_tier_store_failing[3m]) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot use the object store of its tiered topics, so its disks are growing'
+          runbook_url: docs/operate/tiered-storage.md#when-the-store-is-down-or-slow
       - alert: BackupFailing
         expr: max by (job, namespace, cluster) (last_over_time(jackdaw_backup_failing[3m])) == 1
         for: 10m

@@ -64,7 +64,7 @@ do not authenticate.
 {{- $store := .Values.store | default dict -}}
 {{- $scheme := $store.url | default "" | trunc 2 -}}
 {{- $credentials := $store.credentials | default "" -}}
-{{- $all := dict "url" $store.url "endpoint" $store.endpoint "region" $store.region "azure.account.name" $store.azureAccount -}}
+{{- $all := dict "url" $store.url "endpoint" $store.endpoint "region" $store.region "azure.account.name" $store.azureAccount "azure.client.id" $store.azureClientId -}}
 {{- /* GKE provides a pod's identity through the metadata service. EKS and AKS add environment variables instead. */}}
 {{- if or (eq $credentials "node") (and (eq $credentials "workload") (eq $scheme "gs")) -}}
 {{- $_ := set $all "instance.metadata.url" "http://169.254.169.254" -}}
@@ -86,6 +86,11 @@ do not authenticate.
 {{- if and (hasPrefix "az://" ($store.url | default "")) (eq ($store.credentials | default "") "workload") -}}
 azure.workload.identity/use: "true"
 {{- end -}}
+{{- end -}}
+
+{{/* The proxy's URL, if it has a login. It is then kept in a secret. */}}
+{{- define "jackdaw.secretProxy" -}}
+{{- if regexMatch "^https?://.*@" (.Values.httpProxy | default "") }}{{ if not (contains "${" .Values.httpProxy) }}{{ .Values.httpProxy }}{{ end }}{{ end -}}
 {{- end -}}
 
 {{/* The configs that the chart sets, as a JSON map. They do not depend on replicaCount. */}}
@@ -171,6 +176,7 @@ azure.workload.identity/use: "true"
 {{- end -}}
 {{- range $key, $value := include "jackdaw.storeConfig" . | fromJson }}{{ $_ := set $all $key $value }}{{ end -}}
 {{- with .Values.httpProxy }}{{ $_ := set $all "jackdaw.http.proxy" . }}{{ end -}}
+{{- if include "jackdaw.secretProxy" . }}{{ $_ := set $all "jackdaw.http.proxy" "${directory:/run/secrets/jackdaw/http-proxy:url}" }}{{ end -}}
 {{- if (.Values.audit).topic }}{{ $_ := set $all "jackdaw.audit.topic.enable" "true" }}{{ end -}}
 {{- if include "jackdaw.hasTls" . -}}
 {{- $_ := set $all "ssl.keystore.location" "/run/secrets/jackdaw/tls" -}}

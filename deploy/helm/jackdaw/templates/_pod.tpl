@@ -7,6 +7,7 @@
 {{- define "jackdaw.pod" -}}
 {{- /* A change to anything that a broker reads at startup must restart it. */}}
 {{- $startup := list (include "jackdaw.properties" .) (include "jackdaw.start" .) }}
+{{- with include "jackdaw.secretProxy" . }}{{ $startup = append $startup . }}{{ end }}
 {{- if .Values.external.enabled }}{{ $startup = append $startup (pick .Values.external "type" "domain" "hosts" "nodePorts") }}{{ end -}}
 metadata:
   labels:
@@ -118,6 +119,9 @@ spec:
         {{- if .Values.existingSecret }}
         - { name: own, mountPath: /run/secrets/jackdaw/own }
         {{- end }}
+        {{- if include "jackdaw.secretProxy" . }}
+        - { name: jackdaw-http-proxy, mountPath: /run/secrets/jackdaw/http-proxy }
+        {{- end }}
         {{- with .Values.extraVolumeMounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -134,6 +138,9 @@ spec:
     {{- end }}
     {{- with .Values.existingSecret }}
     - { name: own, secret: { secretName: {{ quote . }} } }
+    {{- end }}
+    {{- if include "jackdaw.secretProxy" . }}
+    - { name: jackdaw-http-proxy, secret: { secretName: {{ include "jackdaw.fullname" . }}-http-proxy } }
     {{- end }}
     {{- if not .Values.persistence.enabled }}
     - { name: data, emptyDir: {} }

@@ -10,3 +10,13 @@ data:
   {{ $key }}: {{ b64enc $password | quote }}
   {{- end }}
 {{- end }}
+{{- with include "jackdaw.secretProxy" . }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "jackdaw.metadata" (dict "root" $ "name" (printf "%s-http-proxy" (include "jackdaw.fullname" $))) | nindent 2 }}
+type: Opaque
+data:
+  url: {{ b64enc . | quote }}
+{{- end }}

@@ -57,6 +57,8 @@
 {{- fail "the values under store have no effect without store.url: set it" }}
 {{- else if and (eq $scheme "az") $credentials (not $store.azureAccount) }}
 {{- fail "a store on Azure needs the name of its storage account: set store.azureAccount" }}
+{{- else if and $store.azureClientId (not (and (eq $scheme "az") (has $credentials (list "node" "")))) }}
+{{- fail "store.azureClientId selects one of the identities of a node on Azure: use an az:// URL and store.credentials=node" }}
 {{- else if and (eq $credentials "secret") (not (and .Values.existingSecret $store.secretKey)) }}
 {{- fail "store.credentials=secret needs a secret and a key in it: set existingSecret and store.secretKey" }}
 {{- else if and $storeKeys (ne $credentials "secret") }}
