@@ -4,6 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { createTopics, deleteRecords, deleteTopics } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
+import { openStore, StoreError, type ObjectStore } from '@jackdaw/store';
 import { startCluster } from '@jackdaw/testing';
 import { listed, tiered, TieredCluster, valuesOf } from './tiered-cluster.ts';
 
@@ -71,6 +72,36 @@ test('H6: the objects of a disabled tier and a deleted topic are deleted, but no
   await jackdaw.broker(1).start();
   await whenNoObjects(cluster, '.piece');
   await whenNoObjects(cluster, 'manifest');
+});
+
+test('an object that cannot be deleted is reported and retried, and does not keep other pieces or topics', async (context) => {
+  const cluster = await TieredCluster.start(context);
+  const { jackdaw, client } = cluster;
+  await fill(cluster);
+  const [held = ''] = cluster.objects('.piece');
+  const store = openStore({ kind: 'directory', path: cluster.storePath });
+  context.after(() => store.close());
+  const remove = store.delete.bind(store);
+  const hold = context.mock.method(Object.getPrototypeOf(store) as ObjectStore, 'delete', (key: string) =>
+    held.endsWith(key) ? Promise.reject(new StoreError('denied', 'a legal hold')) : remove(key),
+  );
+  const whenOnlyHeld = (): Promise<void> =>
+    jackdaw.waitFor('the other pieces to go', () => Promise.resolve(cluster.objects('.piece').join() === held));
+
+  await deleteRecords(client, [{ topic: 'orders', partition: 0, beforeOffset: 3_000 }]);
+  await whenOnlyHeld();
+  await cluster.whenHealthReports(/cannot delete objects for orders-0: a legal hold/);
+
+  await deleteTopics(client, ['orders']);
+  await fill(cluster);
+  await deleteTopics(client, ['orders']);
+  await whenOnlyHeld();
+  await whenNoObjects(cluster, 'manifest');
+  await cluster.whenHealthReports(/cannot delete the objects of a deleted topic: a legal hold/);
+
+  hold.mock.restore();
+  await whenNoObjects(cluster, '.piece');
+  await jackdaw.waitFor('good health', async () => !(await cluster.adminPage('/health/ready')).includes('legal hold'));
 });
 
 test('H1, H4, H5: an empty directory in place of the store is reported, and is not taken for an empty tier', async (context) => {

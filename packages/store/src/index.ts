@@ -2,6 +2,7 @@
  * Object stores for tiered storage and backups. Start reading at object-store.ts, which defines what every store guarantees.
  */
 export { checkConditionalWrites } from './conditional-writes.ts';
+export { Deletions } from './deletions.ts';
 export { listAll } from './listing.ts';
 export { MemoryStore } from './memory-store.ts';
 export {

@@ -44,8 +44,9 @@ export class BackupLeader {
   #roundProblem: string | null = null;
   #keyProblem: string | null = null;
   #collectionProblem: string | null = null;
-  /** The monotonic time at which the last successful garbage collection of the backup ended. Infinity while one is running. */
+  /** The monotonic time at which the last garbage collection of the backup ended. Infinity while one is running. */
   #collectedMs = -Infinity;
+  #collectionFailures = 0;
   #missingBundles: readonly Bundle[] = [];
   #isClosed = false;
 
@@ -93,7 +94,10 @@ export class BackupLeader {
   get #isCollectionDue(): boolean {
     const { clock, view } = this.#broker;
     const intervalMs = Math.min(maxCollectionIntervalMs, view.number('jackdaw.backup.retention.ms') / 4);
-    return clock.monotonicMs() >= this.#collectedMs + intervalMs;
+    // Back off after failures, because an object may stay undeletable for months, and each collection lists all bundles.
+    const failures = this.#collectionFailures;
+    const delayMs = failures === 0 ? intervalMs : exponentialBackoffMs(this.#intervalMs / 2, intervalMs, failures - 1);
+    return clock.monotonicMs() >= this.#collectedMs + delayMs;
   }
 
   #schedule(): void {
@@ -170,8 +174,9 @@ export class BackupLeader {
     const { view, clock, retentionNowMs, warn } = this.#broker;
     const { folder } = chain;
     this.#collectedMs = Infinity;
+    let reason: string | null;
     try {
-      const missing = await collectGarbage({
+      const { missing, problem } = await collectGarbage({
         folder,
         nowMs: retentionNowMs(),
         windowMs: view.number('jackdaw.backup.retention.ms'),
@@ -182,13 +187,14 @@ export class BackupLeader {
       if (first !== undefined) {
         warn(`${missing.length} object(s) of the backup are missing, such as ${folder.bundleKey(first)}; uploading them again`);
       }
-      this.#collectionProblem = null;
-      this.#collectedMs = clock.monotonicMs();
+      reason = problem;
     } catch (error) {
       rethrowIfAssertion(error);
-      this.#collectionProblem = `cannot delete expired restore points: ${errorMessageOf(error)}`;
-      this.#collectedMs = -Infinity;
+      reason = errorMessageOf(error);
     }
+    this.#collectionProblem = reason === null ? null : `cannot delete expired restore points: ${reason}`;
+    this.#collectionFailures = reason === null ? 0 : this.#collectionFailures + 1;
+    this.#collectedMs = clock.monotonicMs();
   }
 
   #targetOf({ folder, nextSequence }: PointChain): UploadTarget {

@@ -5,6 +5,7 @@
  * at most that of the oldest retained point, and that this point does not list, is in no later point either (H10). The rule needs
  * no clock and no lock, and holds even if a former backup leader is still running it.
  */
+import { Deletions } from '@jackdaw/store';
 import { isBackupError } from './points/backup-error.ts';
 import type { BackupFolder } from './points/backup-folder.ts';
 import type { Bundle, BundleId } from './points/catalog.ts';
@@ -19,35 +20,48 @@ export interface Collection {
   readonly shouldContinue: () => boolean;
 }
 
+export interface CollectionResult {
+  /** The bundles that the newest point needs but that are missing from the store. */
+  readonly missing: readonly Bundle[];
+  /** The reason why some garbage is left, or null. */
+  readonly problem: string | null;
+}
+
 const parallelDeletions = 8;
 const maxClockErrorMs = 86_400_000;
 
-/**
- * Deletes the expired restore points and their bundles. Returns the bundles that the newest point needs but that are missing from
- * the store. Rejects with StoreError or BackupError.
- */
-export async function collectGarbage(collection: Collection): Promise<Bundle[]> {
+/** Deletes the expired restore points and their bundles. Rejects with StoreError or BackupError if it cannot read the backup. */
+export async function collectGarbage(collection: Collection): Promise<CollectionResult> {
   const { folder, needed, shouldContinue } = collection;
   const header = await lastExpiredPoint(collection);
   const oldestSequence = header?.sequence ?? 0;
-  const deletions = new Deletions(folder);
+  const deletions = new Deletions((key) => folder.retrying(() => folder.store.delete(key)));
+  const canContinue = (): boolean => shouldContinue() && !deletions.isStoreDown;
+  /** The newest expired point that is still in the store. It may need any bundle up to its number. */
+  let undeletedSequence = -1;
+  const deletePoint = async (sequence: number): Promise<void> => {
+    if (!(await deletions.delete(folder.pointKey(sequence)))) undeletedSequence = Math.max(undeletedSequence, sequence);
+  };
+  const points = new Batches(deletePoint);
   for await (const { sequence } of folder.points(0)) {
-    if (sequence >= oldestSequence || !shouldContinue()) break;
-    await deletions.add(folder.pointKey(sequence));
+    if (sequence >= oldestSequence) break;
+    if (!canContinue()) return { missing: [], problem: deletions.problem };
+    await points.add(sequence);
   }
   // Delete the restore points before their bundles, so that every point that is still in the store is complete.
-  await deletions.flush();
+  await points.flush();
   const oldest = header && (await folder.readPoint(header.sequence));
   const retained = new Set(oldest?.bundles.map(nameOf));
   const missing = new Map(Array.from(needed, (bundle) => [nameOf(bundle), bundle]));
+  const bundles = new Batches((key: string) => deletions.delete(key));
   for await (const bundle of folder.bundles()) {
-    if (!shouldContinue()) return [];
+    if (!canContinue()) return { missing: [], problem: deletions.problem };
     missing.delete(nameOf(bundle));
     const isGarbage = oldest !== null && bundle.sequence <= oldestSequence && !retained.has(nameOf(bundle));
-    if (isGarbage) await deletions.add(folder.bundleKey(bundle));
+    if (isGarbage && bundle.sequence > undeletedSequence) await bundles.add(folder.bundleKey(bundle));
   }
-  await deletions.flush();
-  return [...missing.values()];
+  await bundles.flush();
+  return { missing: [...missing.values()], problem: deletions.problem };
 }
 
 /**
@@ -73,20 +87,20 @@ function nameOf({ sequence, id }: BundleId): string {
   return `${sequence}-${id}`;
 }
 
-class Deletions {
-  readonly #folder: BackupFolder;
-  readonly #keys: string[] = [];
+/** Deletes a few items at a time. */
+class Batches<Item> {
+  readonly #deleteItem: (item: Item) => Promise<unknown>;
+  readonly #items: Item[] = [];
 
-  constructor(folder: BackupFolder) {
-    this.#folder = folder;
+  constructor(deleteItem: (item: Item) => Promise<unknown>) {
+    this.#deleteItem = deleteItem;
   }
 
-  async add(key: string): Promise<void> {
-    if (this.#keys.push(key) === parallelDeletions) await this.flush();
+  async add(item: Item): Promise<void> {
+    if (this.#items.push(item) === parallelDeletions) await this.flush();
   }
 
   async flush(): Promise<void> {
-    const folder = this.#folder;
-    await Promise.all(this.#keys.splice(0).map((key) => folder.retrying(() => folder.store.delete(key))));
+    await Promise.all(this.#items.splice(0).map((item) => this.#deleteItem(item)));
   }
 }

@@ -8,7 +8,7 @@
  */
 import { errorMessageOf, rethrowIfAssertion, type Offset } from '@jackdaw/base';
 import type { ReadOptions, RetentionOutlook } from '@jackdaw/log';
-import { listAll } from '@jackdaw/store';
+import { Deletions, listAll } from '@jackdaw/store';
 import {
   deletablePieces,
   isOrphan,
@@ -74,6 +74,8 @@ export class TierLeader implements LeaderTask, RemoteLog {
   #unnamedPiece: Piece | null = null;
   #forecast: RetentionForecast | null = null;
   #sweepAtMs: number;
+  /** The keys of the leftovers that the last sweep found, and that are not deleted yet. */
+  #orphans = new Set<string>();
 
   constructor(leadership: Leadership, prefix: string, resources: TierResources) {
     const { broker, store } = resources;
@@ -301,12 +303,21 @@ export class TierLeader implements LeaderTask, RemoteLog {
     const { broker } = this.#resources;
     const { replica } = this.#leadership;
     const delayMs = Math.min(broker.topicConfigs.of(replica.topicName).fileDeleteDelayMs, maxDeleteDelayMs);
-    const pieces = deletablePieces(manifest, broker.retentionNowMs(), delayMs).slice(0, maxDeletionsPerWrite);
-    for (const piece of pieces) await this.#deleteObject(pieceKeyOf(this.#prefix, piece));
-    if (pieces.length > 0) await this.#writer.update((latest) => withoutRetired(latest, pieces));
-    if (broker.clock.monotonicMs() < this.#sweepAtMs) return;
-    for (const key of await this.#resources.inTurn('sweep', replica, () => this.#findOrphans())) await this.#deleteObject(key);
-    this.#sweepAtMs = broker.clock.monotonicMs() + dayMs;
+    const deletions = new Deletions((key) => this.#deleteObject(key));
+    const deleted: ReturnType<typeof deletablePieces> = [];
+    // A piece that cannot be deleted stays retired in the manifest, so the next round retries it.
+    for (const piece of deletablePieces(manifest, broker.retentionNowMs(), delayMs)) {
+      if (await deletions.delete(pieceKeyOf(this.#prefix, piece))) deleted.push(piece);
+      if (deleted.length === maxDeletionsPerWrite || deletions.isStoreDown) break;
+    }
+    if (deleted.length > 0) await this.#writer.update((latest) => withoutRetired(latest, deleted));
+    if (broker.clock.monotonicMs() >= this.#sweepAtMs && !deletions.isStoreDown) {
+      const orphans = await this.#resources.inTurn('sweep', replica, () => this.#findOrphans());
+      this.#orphans = new Set(orphans);
+      this.#sweepAtMs = broker.clock.monotonicMs() + dayMs;
+    }
+    for (const key of this.#orphans) if (await deletions.delete(key)) this.#orphans.delete(key);
+    if (deletions.problem !== null) throw new Error(deletions.problem);
   }
 
   async #findOrphans(): Promise<string[]> {

@@ -7,6 +7,7 @@
  */
 import { errorMessageOf, rethrowIfAssertion } from '@jackdaw/base';
 import { hasTierCapability } from '@jackdaw/metadata';
+import { Deletions, listAll } from '@jackdaw/store';
 import { topicPrefixOf, type TopicGeneration } from '@jackdaw/tier';
 import type { TierStore } from './tier-store.ts';
 import type { TieringBroker } from './tiering-broker.ts';
@@ -39,42 +40,51 @@ export class TierPurger {
     this.#isRunning = true;
     const onFailure = (error: unknown): string => {
       rethrowIfAssertion(error);
-      const message = `cannot delete the objects of a deleted topic: ${errorMessageOf(error)}`;
-      this.#broker.warn({}, `tiered storage ${message}`);
-      return message;
+      return errorMessageOf(error);
     };
     void this.#purgeAll()
-      .then(() => null, onFailure)
-      .then((problem) => {
-        this.#problem = problem;
+      .catch(onFailure)
+      .then((reason) => {
+        this.#problem = reason === null ? null : `cannot delete the objects of a deleted topic: ${reason}`;
+        if (this.#problem !== null) this.#broker.warn({}, `tiered storage ${this.#problem}`);
         this.#isRunning = false;
       });
   }
 
-  async #purgeAll(): Promise<void> {
+  /** Resolves to the reason why some objects are left, or null. */
+  async #purgeAll(): Promise<string | null> {
     const { clock, view, image, nodeId } = this.#broker;
     const { tiers, brokers } = image();
     for (const key of this.#emptiedAtMs.keys()) if (!tiers.deleting.has(key)) this.#emptiedAtMs.delete(key);
-    if ([...brokers.values()].some((broker) => broker.brokerId < nodeId && !broker.fenced && hasTierCapability(broker))) return;
+    if ([...brokers.values()].some((broker) => broker.brokerId < nodeId && !broker.fenced && hasTierCapability(broker)))
+      return null;
     const quietMs = quietIntervals * view.number('remote.log.manager.task.interval.ms');
     const purged: TopicGeneration[] = [];
+    let problem: string | null = null;
     for (const [key, tier] of [...tiers.deleting]) {
       const emptiedAtMs = this.#emptiedAtMs.get(key);
       if (emptiedAtMs !== undefined && clock.monotonicMs() - emptiedAtMs < quietMs) continue;
-      const hadObjects = await this.#deleteAll(tier);
-      if (hadObjects || emptiedAtMs === undefined) this.#emptiedAtMs.set(key, clock.monotonicMs());
+      const deletions = new Deletions((objectKey) => this.#store.objects.delete(objectKey));
+      const hadObjects = await this.#deleteAll(tier, deletions);
+      if (deletions.problem !== null) problem ??= deletions.problem;
+      else if (hadObjects || emptiedAtMs === undefined) this.#emptiedAtMs.set(key, clock.monotonicMs());
       else if (purged.push(tier) === maxReportedAtOnce) break;
     }
     if (purged.length > 0) await this.#store.reportPurged(purged);
+    return problem;
   }
 
   /** Resolves to whether there were any objects. */
-  async #deleteAll(tier: TopicGeneration): Promise<boolean> {
-    const { objects } = this.#store;
-    for (let hadObjects = false; ; hadObjects = true) {
-      const keys = (await objects.list(topicPrefixOf(this.#broker.folder(), tier))).objects.map(({ key }) => key);
-      if (keys.length === 0) return hadObjects;
-      while (keys.length > 0) await Promise.all(keys.splice(0, maxParallelDeletions).map((key) => objects.delete(key)));
+  async #deleteAll(tier: TopicGeneration, deletions: Deletions): Promise<boolean> {
+    const keys: string[] = [];
+    const deleteBatch = (): Promise<boolean[]> => Promise.all(keys.splice(0).map((key) => deletions.delete(key)));
+    let hadObjects = false;
+    for await (const { key } of listAll(this.#store.objects, topicPrefixOf(this.#broker.folder(), tier))) {
+      hadObjects = true;
+      if (keys.push(key) === maxParallelDeletions) await deleteBatch();
+      if (deletions.isStoreDown) break;
     }
+    await deleteBatch();
+    return hadObjects;
   }
 }

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { crc32c } from '@jackdaw/protocol';
 import { uploadOutcomes } from '@jackdaw/protocol';
 import { MemoryStore, openStore, StoreError } from '@jackdaw/store';
-import { collectGarbage } from '../../../src/features/backup/collect-garbage.ts';
+import { collectGarbage, type CollectionResult } from '../../../src/features/backup/collect-garbage.ts';
 import { runToMerge, runToMove } from '../../../src/features/backup/repack.ts';
 import { TrackedPartition } from '../../../src/features/backup/tracked-partition.ts';
 import { loadConfig } from '../../../src/load-config.ts';
@@ -120,7 +120,7 @@ test('H10: garbage collection keeps the point at the start of the window, its bu
     [kept, lost],
   ];
   for (const [i, bundles] of points.entries()) await store.put(folder.pointKey(i + 1), await pointOf(i + 1, bundles));
-  const collect = (windowStartMs: number): Promise<Bundle[]> =>
+  const collect = (windowStartMs: number): Promise<CollectionResult> =>
     collectGarbage({
       folder,
       nowMs: windowStartMs + 10,
@@ -132,12 +132,34 @@ test('H10: garbage collection keeps the point at the start of the window, its bu
     ...bundles.map((bundle) => folder.bundleKey(bundle)),
     ...sequences.map((sequence) => folder.pointKey(sequence)),
   ];
-  assert.deepEqual(await collect(999), [lost]);
+  assert.deepEqual(await collect(999), { missing: [lost], problem: null });
   assert.equal(store.keys().length, 8);
   await collect(2_999);
   assert.deepEqual(store.keys().toSorted(), keysOf([kept, dropped, inFlight], [2, 3]));
   await collect(1e9);
   assert.deepEqual(store.keys().toSorted(), keysOf([kept, inFlight], [3]));
+});
+
+test('H10: an object that cannot be deleted is reported and retried, and keeps only what it may need', async (t) => {
+  const { folder, store } = newFolder();
+  const bundleOf = (sequence: number): Bundle => ({ sequence, id: sequence, sizeBytes: 100 });
+  for (let sequence = 1; sequence <= 30; sequence++) {
+    await store.put(folder.bundleKey(bundleOf(sequence)), Buffer.alloc(1));
+    await store.put(folder.pointKey(sequence), await pointOf(sequence, [bundleOf(sequence)]));
+  }
+  const held = new Set([folder.pointKey(1), folder.bundleKey(bundleOf(2))]);
+  const remove = store.delete.bind(store);
+  t.mock.method(store, 'delete', (name: string) =>
+    held.has(name) ? Promise.reject(new StoreError('denied', 'held')) : remove(name),
+  );
+  const lost = { ...bundleOf(30), id: 99 };
+  const collection = { folder, nowMs: 1e6, windowMs: 10, needed: new Set([lost]), shouldContinue: () => true };
+  const newest = [folder.bundleKey(bundleOf(30)), folder.pointKey(30)];
+  assert.deepEqual(await collectGarbage(collection), { missing: [lost], problem: 'held (and 1 more)' });
+  assert.deepEqual(new Set(store.keys()), new Set([...held, folder.bundleKey(bundleOf(1)), ...newest]));
+  held.clear();
+  assert.equal((await collectGarbage(collection)).problem, null);
+  assert.deepEqual(store.keys(), newest);
 });
 
 test('H10: a point from a wrong clock neither expires its predecessors nor stops garbage collection', async () => {
