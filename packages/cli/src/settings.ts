@@ -75,7 +75,7 @@ export function connectionSettings(
   const securityWarnings = [...parsedProxy.warnings];
   const onWarning = (warning: string): void => void securityWarnings.push(warning);
   let login: SavedLogin | null = null;
-  const signOnTokens = (provider: OpenIdSettings): (() => Promise<string>) => {
+  const signOnTokens = (provider: OpenIdSettings): SavedLogin['accessToken'] => {
     login = new SavedLogin(provider, configDirectory(env), nonEmpty(profileName) ?? 'default');
     return login.accessToken.bind(login);
   };

@@ -22,8 +22,8 @@ export interface PasswordLogin {
 
 export interface TokenLogin {
   readonly mechanism: 'OAUTHBEARER';
-  /** Returns an unexpired access token. Called for each new connection. */
-  readonly token: () => Promise<string>;
+  /** Returns an unexpired access token. Called for each new connection. `rejected` is a token that must not come from a cache. */
+  readonly token: (rejected?: string) => Promise<string>;
   /** SASL extensions (KIP-342), by which some hosted Kafka services select the cluster. */
   readonly extensions?: ReadonlyMap<string, string>;
 }

@@ -25,9 +25,12 @@ export interface OutgoingRequest {
 }
 
 const defaultTunnelTimeoutMs = 30_000;
+/** Firewalls such as AWS WAF reject a request without a User-Agent, and Node.js adds none. */
+const defaultHeaders = { 'user-agent': 'jackdaw' };
 
 export function openRequest(url: URL, request: OutgoingRequest): ClientRequest {
-  const { method, headers, tls, agent, signal, timeoutMs: timeout } = request;
+  const { method, tls, agent, signal, timeoutMs: timeout } = request;
+  const headers = { ...defaultHeaders, ...request.headers };
   const proxy = proxyFor(url, request.proxy);
   const options = { method, headers, agent, signal, timeout };
   if (proxy === null) return (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, { ...tls, ...options });
@@ -72,7 +75,14 @@ function withTunnels(agent: HttpsAgent, url: URL, proxy: URL, limits: Pick<Reque
   const { signal, timeout = defaultTunnelTimeoutMs } = limits;
   const target = `${url.hostname}:${portOf(url)}`;
   const createConnection = (tls: ConnectionOptions, done: (error: Error | null, socket?: Duplex) => void): void => {
-    const options = { method: 'CONNECT', path: target, headers: { host: target }, agent: false, signal, timeout };
+    const options = {
+      method: 'CONNECT',
+      path: target,
+      headers: { ...defaultHeaders, host: target },
+      agent: false,
+      signal,
+      timeout,
+    };
     const tunnel = requestToProxy(proxy, options);
     tunnel.on('timeout', () => tunnel.destroy(new Error(`the proxy did not respond within ${timeout} ms`)));
     tunnel.on('error', done);

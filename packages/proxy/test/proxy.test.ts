@@ -107,3 +107,17 @@ test('a tunnel that is rejected or never answered fails the request, and the des
   await assert.rejects(send(`http://${destination.address}/`, proxyOf('http://127.0.0.1:1')), /ECONNREFUSED/);
   assert.equal(directConnections, 0);
 });
+
+test('every request has a User-Agent, also one for a tunnel', async (t) => {
+  const { server, address } = await listen(t);
+  const agents: (string | undefined)[] = [];
+  server.on('request', ({ headers }: IncomingMessage) => agents.push(headers['user-agent']));
+  server.on('connect', ({ headers }: IncomingMessage, socket: Socket) => {
+    agents.push(headers['user-agent']);
+    socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
+  });
+  await send(`http://${address}`, undefined);
+  await send(`http://${address}`, proxyOf(`http://${address}`));
+  await assert.rejects(send(`https://${address}`, proxyOf(`http://${address}`)), /status 403/);
+  assert.deepEqual(agents, ['jackdaw', 'jackdaw', 'jackdaw']);
+});

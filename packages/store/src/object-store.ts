@@ -2,7 +2,8 @@
  * The interface of an object store: the part of S3 that other clouds and a plain directory can provide too.
  *
  * Writes are atomic and durable when they resolve, and reads see every completed write. A store retries only a write that the
- * server has throttled, and a request on a stale connection. Its callers retry other failures.
+ * server has throttled, a request on a stale connection, and one whose temporary credentials were rejected. Its callers retry
+ * other failures.
  *
  * A key is a path such as `topics/0/manifest`, without empty, `.` or `..` segments. No key may be a folder of another key.
  * An ETag is opaque. S3 derives it from the content, so writing the same bytes again may not change it, and fences no one.

@@ -51,7 +51,7 @@ const kindsByScheme: ReadonlyMap<string, StoreSettings['kind']> = new Map([
 ]);
 const schemeLength = 's3://'.length;
 
-/** `warn` is called for each environment variable that is set but has no effect. */
+/** `warn` is called for each environment variable that is set but has no effect, and for an expired SAS token. */
 export function resolveStoreSettings(
   options: StoreOptions,
   env: Environment,

@@ -92,3 +92,9 @@ test('Google: errors are classified', async (t) => {
   await rejectsAs('preconditionFailed', store.put('a', small, { ifMatch: '"0"' }));
   assert.equal(requests.length, cases.length + 1);
 });
+
+test("Azure: a blob's snapshots are deleted with it", async (t) => {
+  const { url, requests } = await startMock(t, (_request, response) => response.writeHead(202).end());
+  await openWith(t, { ...azure.options, endpoint: url }).delete('a');
+  assert.equal(requests[0]?.headers['x-ms-delete-snapshots'], 'include');
+});

@@ -134,9 +134,9 @@ test("AKS: the pod's token is exchanged once, and read again after the store has
   await rejectsAs('denied', store.delete('a'));
   writeFileSync(tokenFile, 'rotated');
   await Promise.all([store.delete('a'), store.delete('b')]);
-  assert.deepEqual(tokensSentTo(server), ['expired', 'rotated', 'rotated']);
+  assert.deepEqual(tokensSentTo(server), ['expired', 'expired', 'rotated', 'rotated']);
   assert.equal(entra.requests[0]?.url, '/tenant/oauth2/v2.0/token');
-  assert.deepEqual(entra.forms.slice(1), [
+  assert.deepEqual(entra.forms.slice(2), [
     {
       grant_type: 'client_credentials',
       client_id: 'client',
@@ -171,7 +171,7 @@ test("Azure's metadata service may be updating, and may return a cached token th
   assert.equal(metadata.requests[0]?.url, `/metadata/identity/oauth2/token?${query}`);
 });
 
-test("a Google service account's key signs the request for a token", async (t) => {
+test("a Google service account's key signs the request for a token, always with the public audience", async (t) => {
   const [server, tokens] = [await startStore(t), await startTokenEndpoint(t, 'assertion')];
   const env = { GOOGLE_APPLICATION_CREDENTIALS: writeSecret(t, JSON.stringify({ ...serviceAccount, token_uri: tokens.url })) };
   await openWith(t, { url: gs, endpoint: server.url }, env).delete('a');
@@ -181,7 +181,7 @@ test("a Google service account's key signs the request for a token", async (t) =
   const { iss, aud, scope } = JSON.parse(Buffer.from(claims, 'base64url').toString()) as Record<string, unknown>;
   assert.deepEqual(
     [iss, aud, scope],
-    [serviceAccount.client_email, tokens.url, 'https://www.googleapis.com/auth/devstorage.read_write'],
+    [serviceAccount.client_email, 'https://oauth2.googleapis.com/token', 'https://www.googleapis.com/auth/devstorage.read_write'],
   );
 });
 
@@ -193,7 +193,7 @@ test("a Google key file is read again for each token, and may hold an access tok
   const login = { type: 'authorized_user', client_id: 'id', client_secret: 's', refresh_token: 'user', token_uri: tokens.url };
   writeFileSync(gcsCredentialsPath, JSON.stringify(login));
   await store.delete('a');
-  assert.deepEqual(tokensSentTo(server), ['expired', 'user']);
+  assert.deepEqual(tokensSentTo(server), ['expired', 'expired', 'user']);
 });
 
 test('the stores and the token endpoints are reached through the proxy, and metadata services directly', async (t) => {
@@ -239,4 +239,68 @@ test("a proxy's 401 for a wrong password is not reported as the store's", async 
   const { url } = await startMock(t, (_request, response) => response.writeHead(401, { 'www-authenticate': 'Basic' }).end());
   const store = openWith(t, { url: gs, endpoint: 'http://127.0.0.1:1' }, {}, { http: url, https: url, exceptions: [] });
   await rejectsAs('unavailable', store.delete('a'), /the proxy requires a valid user name and password/);
+});
+
+for (const url of [gs, az, 's3://events/kafka']) {
+  test(`${url}: an upload is repeated once with new credentials after a 401, and the error hides them`, async (t) => {
+    const metadata = await startMock(t, (_request, response, number) => {
+      const token = `a-secret-${number}`;
+      const ofAws = { AccessKeyId: 'id', SecretAccessKey: 's', Token: token, Expiration: '2100-01-01' };
+      response.end(JSON.stringify({ access_token: token, expires_in: 3_599, ...ofAws }));
+    });
+    const tokens: string[] = [];
+    const server = await startMock(t, async (request, response, number) => {
+      const { headers } = request;
+      tokens.push(String(headers['x-amz-security-token'] ?? headers.authorization));
+      const isComplete = (await text(request)).includes('content');
+      if (number !== 2 || !isComplete) return response.writeHead(401).end(`rejected ${tokens.at(-1)}`);
+      return response.writeHead(200, { etag: '"1"' }).end(JSON.stringify({ size: '7', generation: '1', updated: '2030-01-01' }));
+    });
+    const store = openWith(t, { url, endpoint: server.url, instanceMetadataUrl: metadata.url });
+    assert.deepEqual(await store.put('a', Buffer.from('content')), { etag: '"1"' });
+    assert.notEqual(tokens[0], tokens[1]);
+    await rejectsAs('denied', store.delete('a'), /HTTP 401 rejected (Bearer )?\[hidden\]$/);
+    assert.equal(tokens.length, 4);
+    assert.ok([...metadata.requests, ...server.requests].every(({ headers }) => headers['user-agent'] === 'jackdaw'));
+  });
+}
+
+test('a request with a SAS token is not repeated after a 401', async (t) => {
+  const { url, requests } = await startMock(t, (_request, response) => response.writeHead(401).end());
+  await rejectsAs('denied', openWith(t, { url: az, endpoint: url, azureSasToken: 'sig=s' }).get('a'));
+  assert.equal(requests.length, 1);
+});
+
+test("a credential service's reason is reported in any format, without the secret that it was sent", async (t) => {
+  const cases = [
+    ['no such service account', /HTTP 400 no such service account$/],
+    ['{"code": "Denied", "message": "no role for a-secret"}', /HTTP 400 no role for \[hidden\]$/],
+    ['<Error><Code>Bad</Code><Message>a-secret is wrong</Message></Error>', /HTTP 400 Bad: \[hidden\] is wrong$/],
+  ] as const;
+  const { url } = await startMock(t, (_request, response, number) => response.writeHead(400).end(cases[number - 1]?.[0]));
+  const provider = new CredentialProvider({ kind: 'container', url, token: 'a-secret', tokenFile: null });
+  for (const [, message] of cases) await rejectsAs('denied', provider.get(), message);
+});
+
+test("Azure's failed authentication is reported with its cause, but without the signed text", async (t) => {
+  const cases = [
+    ['Signature not valid in the specified time frame: Expiry [2020]', /AuthenticationFailed: Signature not valid .*\[2020\]$/],
+    ["Request date header too old: 'Wed, 01 Jan 2020'", /check this machine's clock$/],
+    ['Signature did not match. String to sign used was rwdl', /AuthenticationFailed: the signature does not match[^.]*token$/],
+  ] as const;
+  const { url } = await startMock(t, (_request, response, number) => {
+    const detail = `<AuthenticationErrorDetail>${cases[number - 1]?.[0]}</AuthenticationErrorDetail>`;
+    response.writeHead(403).end(`<Error><Code>AuthenticationFailed</Code><Message>check the header</Message>${detail}</Error>`);
+  });
+  const store = openWith(t, { url: az, endpoint: url, azureSasToken: 'sig=a-secret' });
+  for (const [, message] of cases) await rejectsAs('denied', store.get('a'), message);
+});
+
+test('an expired SAS token is accepted with a warning', () => {
+  const warnings: string[] = [];
+  for (const expiry of ['se=2020-02-01T00%3A00%3A00Z', 'se=2999-01-01', 'si=policy']) {
+    const options = { url: az, azureAccountName: 'acme', azureSasToken: `${expiry}&sig=a-secret` };
+    assert.ok(resolveStoreSettings(options, {}, (warning) => void warnings.push(warning)).ok);
+  }
+  assert.deepEqual(warnings, ["the store's SAS token expired at 2020-02-01T00:00:00.000Z; replace it"]);
 });

@@ -41,7 +41,7 @@ test('a web identity token is exchanged at STS, and read again for each renewal'
   const first = await provider.get();
   assert.deepEqual(first, { accessKeyId: 'for-first', secretAccessKey: 's', sessionToken: 't', expiresMs: hourMs });
   writeFileSync(tokenFile, 'second');
-  provider.invalidate(first);
+  provider.cache?.onRejected(first, 'expired');
   assert.equal((await provider.get()).accessKeyId, 'for-second');
 });
 

@@ -59,17 +59,17 @@ export class SavedLogin {
     return true;
   }
 
-  /** Returns a valid access token. It is refreshed after half of its lifetime. */
-  async accessToken(): Promise<string> {
+  /** Returns a valid access token. It is refreshed after half of its lifetime, or if a server has `rejected` it. */
+  async accessToken(rejected?: string): Promise<string> {
     const saved = this.#expectTokens();
-    return Date.now() < saved.refreshAtMs ? saved.accessToken : this.#locked(() => this.#refresh());
+    return isFresh(saved, rejected) ? saved.accessToken : this.#locked(() => this.#refresh(rejected));
   }
 
-  async #refresh(): Promise<string> {
+  async #refresh(rejected: string | undefined): Promise<string> {
     // Read the file again, because another process may have refreshed the tokens while this one waited for the lock.
     const saved = this.#expectTokens();
-    const { accessToken, refreshToken, refreshAtMs, expiresMs } = saved;
-    if (Date.now() < (refreshToken === null ? expiresMs : refreshAtMs)) return accessToken;
+    const { accessToken, refreshToken, expiresMs } = saved;
+    if (refreshToken === null ? Date.now() < expiresMs : isFresh(saved, rejected)) return accessToken;
     if (refreshToken === null) throw new CommandError('NOT_LOGGED_IN', 'your login has expired', loginHint);
     try {
       const tokens = await this.#withProvider((client) => client.refresh(refreshToken));
@@ -125,6 +125,10 @@ export class SavedLogin {
   #write(tokens: SavedTokens): void {
     writeSecretFiles(dirname(this.#file), new Map([[basename(this.#file), JSON.stringify(tokens)]]), { replaces: true });
   }
+}
+
+function isFresh({ accessToken, refreshAtMs }: SavedTokens, rejected: string | undefined): boolean {
+  return Date.now() < refreshAtMs && accessToken !== rejected;
 }
 
 function savedTokensOf({ accessToken, refreshToken, lifetimeMs }: OpenIdTokens): SavedTokens {

@@ -4,7 +4,15 @@
  * Confluent's client properties request that.
  */
 import type { ClientOptions } from '@jackdaw/client';
-import { noProxy, openRequest, routeNoteOf, type HttpProxy } from '@jackdaw/client/security';
+import {
+  noProxy,
+  openRequest,
+  printableReason,
+  reasonIn,
+  routeNoteOf,
+  secretsOf,
+  type HttpProxy,
+} from '@jackdaw/client/security';
 import { settingsOfBrokers } from '../broker-settings.ts';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes, UsageError } from '../failure.ts';
@@ -58,10 +66,10 @@ export async function registryOf(context: Context, given: string | undefined): P
   const rootUrl = baseUrl.replace(/(?<!\/)\/contexts\/[^/]+$/, '');
   return {
     url: baseUrl,
-    request: async (path, request = {}) =>
+    request: (path, request = {}) =>
       ask(`${request.isWithoutContext === true ? rootUrl : baseUrl}${path}`, request, {
         // A command can run for longer than a token is valid.
-        login: await authorizationFor(url, logins),
+        authorize: (rejected) => authorizationFor(url, logins, rejected),
         tls: client.tls,
         // An address from the brokers' configs is a broker's, which the CLI has just reached directly.
         proxy: named === undefined ? noProxy : proxy,
@@ -71,10 +79,18 @@ export async function registryOf(context: Context, given: string | undefined): P
 }
 
 interface RequestSettings {
-  readonly login: string | null;
+  /** Returns the Authorization header, if any. `rejected` is a bearer token to replace. */
+  readonly authorize: (rejected?: string) => Promise<string | null>;
   readonly tls: ClientOptions['tls'];
   readonly proxy: HttpProxy | undefined;
   readonly timeoutMs: number;
+}
+
+interface RegistryResponse {
+  readonly status: number;
+  readonly text: string;
+  /** The credentials that the request contained. */
+  readonly secrets: readonly string[];
 }
 
 function parsedUrl(given: string): URL {
@@ -125,32 +141,44 @@ interface Logins {
   readonly sasl: ClientOptions['sasl'];
 }
 
-async function authorizationFor({ username, password }: URL, { userInfo, sasl }: Logins): Promise<string | null> {
+async function authorizationFor(
+  { username, password }: URL,
+  { userInfo, sasl }: Logins,
+  rejected?: string,
+): Promise<string | null> {
   if (username !== '') return basic(decodeURIComponent(username), decodeURIComponent(password));
   if (userInfo !== undefined) return `Basic ${Buffer.from(userInfo).toString('base64')}`;
   if (sasl === undefined) return null;
-  return sasl.mechanism === 'OAUTHBEARER' ? `Bearer ${await sasl.token()}` : basic(sasl.username, sasl.password);
+  return sasl.mechanism === 'OAUTHBEARER' ? `Bearer ${await sasl.token(rejected)}` : basic(sasl.username, sasl.password);
 }
 
 function basic(user: string, password: string): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
 }
 
-async function ask<Result>(url: string, { method = 'GET', body }: RegistryRequest, around: RequestSettings): Promise<Result> {
-  const { status, responseBody } = await exchange(url, { method, body }, around);
-  if (status === 200) return responseBody as Result;
-  const { error_code: code = status, message = `status ${status}` } = (responseBody ?? {}) as {
-    error_code?: number;
-    message?: string;
-  };
-  throw new RegistryError(code, message);
+async function ask<Result>(url: string, request: RegistryRequest, settings: RequestSettings): Promise<Result> {
+  const login = await settings.authorize();
+  let response = await exchange(url, request, login, settings);
+  if (response.status === 401 && login?.startsWith('Bearer ') === true) {
+    response = await exchange(url, request, await settings.authorize(login.slice('Bearer '.length)), settings);
+  }
+  if (response.status === 200) return parsed(response.text) as Result;
+  throw errorOf(response);
+}
+
+function errorOf({ status, text, secrets }: RegistryResponse): RegistryError {
+  const { error_code: code, message } = (parsed(text) ?? {}) as { error_code?: number; message?: unknown };
+  // The registry's own messages are kept whole, because they list a schema's problems. Only a failed login may quote a secret.
+  if (code !== undefined && typeof message === 'string' && status !== 401) return new RegistryError(code, message);
+  return new RegistryError(code ?? status, printableReason(reasonIn(text), secrets) || `status ${status}`);
 }
 
 function exchange(
   url: string,
   { method = 'GET', body }: RegistryRequest,
-  { login, tls, proxy, timeoutMs }: RequestSettings,
-): Promise<{ readonly status: number; readonly responseBody: unknown }> {
+  login: string | null,
+  { tls, proxy, timeoutMs }: RequestSettings,
+): Promise<RegistryResponse> {
   const headers = {
     accept: 'application/vnd.schemaregistry.v1+json',
     ...(login !== null && { authorization: login }),
@@ -172,7 +200,9 @@ function exchange(
       response.setEncoding('utf8');
       response.on('data', (chunk: string) => (text += chunk));
       response.on('error', fail);
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, responseBody: parsed(text) }));
+      response.on('end', () =>
+        resolve({ status: response.statusCode ?? 0, text, secrets: secretsOf({ url: new URL(url), headers }) }),
+      );
     });
     sent.on('timeout', () => sent.destroy(new Error(`no response within ${timeoutMs} ms`)));
     sent.on('error', fail);

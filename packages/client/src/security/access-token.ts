@@ -25,23 +25,27 @@ export interface TokenSource {
   readonly refreshFactor: number;
 }
 
-/** Returns a function that resolves to a valid token. Concurrent calls share one request. */
-export function accessTokens(source: TokenSource): () => Promise<string> {
+/** Returns a function that resolves to a valid token, and renews a rejected one. Concurrent calls share one request. */
+export function accessTokens(source: TokenSource): (rejected?: string) => Promise<string> {
   let current = Promise.resolve('');
+  /** Null during a refresh. */
+  let cached: string | null = null;
   let freshUntilMs = 0;
   const refresh = async (): Promise<string> => {
     freshUntilMs = Infinity;
+    cached = null;
     try {
       const { token, lifetimeMs } = await requestWithRetries(source);
       freshUntilMs = performance.now() + lifetimeMs * source.refreshFactor;
+      cached = token;
       return token;
     } catch (error) {
       freshUntilMs = 0;
       throw error;
     }
   };
-  return () => {
-    if (performance.now() >= freshUntilMs) current = refresh();
+  return (rejected) => {
+    if (performance.now() >= freshUntilMs || rejected === cached) current = refresh();
     return current;
   };
 }

@@ -2,7 +2,17 @@
  * The entry point `@jackdaw/client/security`: TLS options, JAAS, SCRAM and config providers. It is shared by the
  * broker, the CLI and the client.
  */
-export { noProxy, openRequest, parseProxySetting, proxyKey, routeNoteOf, type HttpProxy } from '@jackdaw/proxy';
+export {
+  noProxy,
+  openRequest,
+  parseProxySetting,
+  printableReason,
+  proxyKey,
+  reasonIn,
+  routeNoteOf,
+  secretsOf,
+  type HttpProxy,
+} from '@jackdaw/proxy';
 export { openSslCipher, protocolRange } from './ciphers.ts';
 export { clientSecurity } from './client-security.ts';
 export { ConfigProviders, type ProviderSources } from './config-providers.ts';

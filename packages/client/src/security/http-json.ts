@@ -7,12 +7,13 @@ import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import type { ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
-import { openRequest, routeNoteOf, type HttpProxy } from '@jackdaw/proxy';
+import { openRequest, printableReason, reasonIn, routeNoteOf, secretsOf, type HttpProxy } from '@jackdaw/proxy';
 
 export interface JsonRequest {
   readonly url: string;
   readonly method?: 'GET' | 'POST';
   readonly headers?: Readonly<Record<string, string>>;
+  /** A URL-encoded form. */
   readonly body?: string;
   readonly timeoutMs: number;
   readonly tls?: ConnectionOptions | undefined;
@@ -46,7 +47,7 @@ export async function requestJson(request: JsonRequest): Promise<unknown> {
 async function fetchText(url: URL, request: JsonRequest): Promise<string> {
   const { status, text } = await requestText(request);
   if (status >= 200 && status < 300) return text;
-  throw new HttpError(`${url.origin}${url.pathname} answered ${status}${errorIn(text)}`, status);
+  throw new HttpError(`${url.origin}${url.pathname} answered ${status}${reasonNoteOf(request, text)}`, status);
 }
 
 /** Returns the response, whatever its status. Rejects with {@link HttpError} if there is none. */
@@ -88,11 +89,8 @@ async function textOf(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-/**
- * Extracts the error code from a token endpoint's response (RFC 6749, 5.2). The code is safe to log, unlike the rest of the
- * body.
- */
-function errorIn(text: string): string {
-  const match = /"error"\s*:\s*"([\w-]{1,60})"/.exec(text);
-  return match === null ? '' : ` (${match[1]})`;
+/** Returns the provider's reason for an error response in parentheses, or nothing if it gave none. */
+export function reasonNoteOf({ url, headers = {}, body }: JsonRequest, responseText: string): string {
+  const reason = printableReason(reasonIn(responseText), secretsOf({ url: new URL(url), headers, form: body }));
+  return reason === '' ? '' : ` (${reason})`;
 }

@@ -5,9 +5,9 @@
  */
 import { Buffer } from 'node:buffer';
 import type { ConnectionOptions } from 'node:tls';
-import type { HttpProxy } from '@jackdaw/proxy';
+import { printableReason, secretsOf, type HttpProxy } from '@jackdaw/proxy';
 import * as oidc from 'openid-client';
-import { HttpError, requestText } from './http-json.ts';
+import { HttpError, reasonNoteOf, requestText } from './http-json.ts';
 import type { LoginParameters } from './login-parameters.ts';
 
 export interface OpenIdSettings {
@@ -192,7 +192,7 @@ function withBasicFallback(send: oidc.CustomFetch): oidc.CustomFetch {
     const response = await send(url, request);
     const { body, headers } = request;
     if (response.ok || !(body instanceof URLSearchParams) || !body.has('client_secret')) return response;
-    if (!hasError(await response.clone().text(), 'invalid_client')) return response;
+    if (oauthErrorIn(await response.clone().text())?.code !== 'invalid_client') return response;
     const login = ['client_id', 'client_secret'].map((name) => encodeURIComponent(body.get(name) ?? '')).join(':');
     const rest = new URLSearchParams([...body].filter(([name]) => name !== 'client_id' && name !== 'client_secret'));
     return send(url, {
@@ -203,21 +203,36 @@ function withBasicFallback(send: oidc.CustomFetch): oidc.CustomFetch {
   };
 }
 
-function hasError(responseText: string, code: string): boolean {
-  return /"error"\s*:\s*"(\w{1,60})"/.exec(responseText)?.[1] === code;
-}
-
 /** Replaces the global `fetch`, which cannot be given CA certificates. */
 function fetchWith({ tls, proxy }: OpenIdSettings): oidc.CustomFetch {
   return async (url, { headers, body }) => {
     const form = body instanceof URLSearchParams && ({ method: 'POST', body: body.toString() } as const);
-    const { status, text } = await requestText({ url, headers, ...form, timeoutMs, tls, proxy });
+    const request = { url, headers, ...form, timeoutMs, tls, proxy };
+    const { status, text } = await requestText(request);
+    const responseWith = (json: string): Response =>
+      new Response(json, { status, headers: { 'content-type': 'application/json' } });
+    if (status === 200) return responseWith(text);
+    const error = oauthErrorIn(text);
     // OAuth's errors have one of these statuses. Any other is an outage or a wrong URL, and must not end a session.
     // Auth0 uses 429 for the device flow's slow_down, and also for its rate limits.
-    if (![200, 400, 401, 403].includes(status) && !(status === 429 && hasError(text, 'slow_down')))
-      throw new HttpError(`${url} responded with status ${status}`, status);
-    return new Response(text, { status, headers: { 'content-type': 'application/json' } });
+    if (error === null || !([400, 401, 403].includes(status) || (status === 429 && error.code === 'slow_down')))
+      throw new HttpError(`${url} responded with status ${status}${reasonNoteOf(request, text)}`, status);
+    const description = printableReason(
+      error.description,
+      secretsOf({ url: new URL(url), headers, form: form ? form.body : '' }),
+    );
+    return responseWith(JSON.stringify({ error: error.code, error_description: description }));
   };
+}
+
+/** Parses the error response of RFC 6749, section 5.2. Returns null for any other, such as a firewall's page. */
+function oauthErrorIn(responseText: string): { readonly code: string; readonly description: string } | null {
+  try {
+    const { error: code, error_description: description } = JSON.parse(responseText) as Record<string, unknown>;
+    return typeof code === 'string' ? { code, description: typeof description === 'string' ? description : '' } : null;
+  } catch {
+    return null;
+  }
 }
 
 function tokensOf(response: oidc.TokenEndpointResponse, previousRefreshToken: string | null = null): OpenIdTokens {

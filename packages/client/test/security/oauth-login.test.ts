@@ -138,3 +138,12 @@ test('an unused or invalid setting causes a warning, and a missing one an error'
   assert.match(warnings.join(), /"yes" must be true or false/);
   assert.throws(() => loginWith({ 'assertion.claim.iss': 'app' }), /private\.key\.file .* is required/);
 });
+
+test('a rejected token is renewed once, however many requests report it', async () => {
+  const { token } = loginWith({});
+  const rejected = await token();
+  await token('an older one');
+  assert.equal(requests.length, 1);
+  await Promise.all([token(rejected), token(rejected)]);
+  assert.equal(requests.length, 2);
+});

@@ -112,7 +112,9 @@ export class AzureApi implements BucketApi {
   }
 
   async delete(name: string, call: StoreCall): Promise<void> {
-    await this.#send({ method: 'DELETE', path: `/${encodeKey(name)}` }, call);
+    // Azure otherwise refuses to delete a blob that has snapshots, as one does after it was recovered through soft delete.
+    const headers = { 'x-ms-delete-snapshots': 'include' };
+    await this.#send({ method: 'DELETE', path: `/${encodeKey(name)}`, headers }, call);
   }
 
   close(): void {
@@ -139,20 +141,33 @@ export class AzureApi implements BucketApi {
     if (credentials.kind === 'accountKey') headers['authorization'] = sharedKeyOf({ method, url, headers, body }, credentials);
     const response = await send({ method, url, headers, body, into, maxResponseBytes });
     if (response.status >= 200 && response.status < 300) return response;
-    if (response.status === 401 && token !== undefined) this.#tokens?.invalidate(token);
-    throw errorOf(response, 'if-match' in headers, call);
+    const error = errorOf(response, 'if-match' in headers, call);
+    throw response.status === 401 && token && this.#tokens ? this.#tokens.onRejected(token, error.message) : error;
   }
 }
 
-function errorOf({ status, headers, body }: HttpResponse, hasIfMatch: boolean, call: StoreCall): StoreError {
+function errorOf(response: HttpResponse, hasIfMatch: boolean, call: StoreCall): StoreError {
+  const { status, headers, body } = response;
   const xml = body.toString();
   const code = headers['x-ms-error-code']?.toString() ?? textOf(xml, 'Code');
   const hint = hintsByErrorCode.has(code) ? ` (${hintsByErrorCode.get(code)})` : '';
-  // The message's later lines have only a request id and the time, and would make every error differ.
-  const message = `${call.name} failed: ${describeStatus(status, code, textOf(xml, 'Message')?.split('\n')[0])}${hint}`;
+  const message = `${call.name} failed: ${describeStatus(response, code, explanationIn(xml))}${hint}`;
   if (code === 'ServerBusy') return new ServerBusyError('unavailable', message);
   const kind = kindsByErrorCode.get(code);
   if (kind !== undefined) return new StoreError(kind === 'notFound' && hasIfMatch ? 'preconditionFailed' : kind, message);
   if (status === 401 || status === 403) return new StoreError('denied', message);
   return new StoreError(status === 408 || status === 429 || status >= 500 ? 'unavailable' : 'invalid', message);
+}
+
+function explanationIn(xml: string): string | undefined {
+  // Every failed authentication has the same message, so only this detail tells an expired token from a wrong key.
+  const detail = textOf(xml, 'AuthenticationErrorDetail');
+  // The message's later lines have only a request id and the time, and would make every error differ.
+  if (detail === null) return textOf(xml, 'Message')?.split('\n')[0];
+  // The detail of a wrong signature quotes the signature and the signed text.
+  if (/string to sign|MAC signature/i.test(detail))
+    return "the signature does not match; check the account's name, and its key or SAS token";
+  return /date header too old/i.test(detail)
+    ? "the request's date is too old; check this machine's clock"
+    : detail.split('\n')[0];
 }

@@ -48,7 +48,12 @@ type ConnectionString = ReadonlyMap<string, Given>;
 const credentialOptions = ['azureConnectionString', 'azureAccountKey', 'azureSasToken', 'instanceMetadataUrl'] as const;
 const defaultAuthority = 'https://login.microsoftonline.com';
 
-export function azureSettings(location: BucketLocation, options: StoreOptions, env: Environment): AzureSettings {
+export function azureSettings(
+  location: BucketLocation,
+  options: StoreOptions,
+  env: Environment,
+  warn: (message: string) => void,
+): AzureSettings {
   if (!/^(?=.{3,63}$)[a-z0-9]+(-[a-z0-9]+)*$/.test(location.bucket)) {
     throw new SettingError(
       'url',
@@ -75,6 +80,9 @@ export function azureSettings(location: BucketLocation, options: StoreOptions, e
   if (keys !== null && (options.azureClientId ?? null) !== null) {
     throw new SettingError('azureClientId', 'it selects a managed identity, but the store uses a key or a SAS token; remove it');
   }
+  const expiryMs = credentials.kind === 'sas' ? Date.parse(new URLSearchParams(credentials.query).get('se') ?? '') : Infinity;
+  // This is no error, because a broker serves its local records without the store.
+  if (expiryMs <= Date.now()) warn(`the store's SAS token expired at ${new Date(expiryMs).toISOString()}; replace it`);
   return { kind: 'azure', ...location, endpoint, credentials };
 }
 

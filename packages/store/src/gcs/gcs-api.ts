@@ -4,6 +4,7 @@
  * Google's writes are conditional on an object's generation, a number that changes with every write. It serves as the ETag here.
  */
 import { getFips, randomUUID } from 'node:crypto';
+import { reasonIn } from '@jackdaw/proxy';
 import type { AccessToken } from '../http/access-token.ts';
 import type { BucketApi, ListedPage, ListQuery, Read } from '../http/bucket-store.ts';
 import { checksumHeadersOf } from '../http/checksum.ts';
@@ -116,8 +117,8 @@ export class GcsApi implements BucketApi {
     const headers = { ...request.headers, ...(token !== undefined && { authorization: `Bearer ${token.token}` }) };
     const response = await send({ method, url: new URL(this.#endpoint + path), headers, body, into, maxResponseBytes });
     if (response.status >= 200 && response.status < 300) return response;
-    if (response.status === 401 && token !== undefined) this.#tokens?.invalidate(token);
-    throw errorOf(response, call);
+    const error = errorOf(response, call);
+    throw response.status === 401 && token && this.#tokens ? this.#tokens.onRejected(token, error.message) : error;
   }
 }
 
@@ -156,13 +157,13 @@ function infoOf(resource: unknown, call: StoreCall): ObjectInfo {
   );
 }
 
-function errorOf({ status, body }: HttpResponse, call: StoreCall): StoreError {
+function errorOf(response: HttpResponse, call: StoreCall): StoreError {
+  const { status, body } = response;
   const text = body.toString().trim();
   const error = asJsonObject(parseJsonObject(text)['error']);
   const { reason } = asJsonObject(asJsonObject(error['errors'])[0]);
-  // The error of a download is plain text.
-  const detail = typeof error['message'] === 'string' ? error['message'] : /^[<{]/.test(text) ? '' : text;
-  const message = `${call.name} failed: ${describeStatus(status, detail)}`;
+  const detail = reasonIn(text);
+  const message = `${call.name} failed: ${describeStatus(response)}`;
   if (status === 429 || reason === 'rateLimitExceeded') return new ThrottledError('unavailable', message);
   if (status === 401 || status === 403 || reason === 'orgPolicyConstraintFailed') return new StoreError('denied', message);
   if (status === 412) return new StoreError('preconditionFailed', message);

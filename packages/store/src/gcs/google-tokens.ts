@@ -39,11 +39,12 @@ async function tokenFor(key: GoogleKey, call: CredentialCall): Promise<AccessTok
 }
 
 /** Signs the JWT with which a service account asks for a token (RFC 7523). */
-function assertionOf({ email, privateKey, tokenUrl }: Extract<GoogleKey, { type: 'serviceAccount' }>): string {
+function assertionOf({ email, privateKey }: Extract<GoogleKey, { type: 'serviceAccount' }>): string {
   const iat = Math.floor(Date.now() / 1_000);
   const parts = [
     { alg: 'RS256', typ: 'JWT' },
-    { iss: email, scope, aud: tokenUrl, iat, exp: iat + assertionSeconds },
+    // Google accepts only its public URL as the audience, even at a private endpoint.
+    { iss: email, scope, aud: defaultTokenUrl, iat, exp: iat + assertionSeconds },
   ];
   const text = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
   return `${text}.${sign('sha256', Buffer.from(text), privateKey).toString('base64url')}`;

@@ -11,17 +11,13 @@ export interface AccessToken {
 }
 
 /** `retriableStatuses` are those that this service uses for temporary failures, besides the usual ones. */
-export function accessTokenOf(
-  { status, body }: HttpResponse,
-  call: StoreCall,
-  retriableStatuses: readonly number[] = [],
-): AccessToken {
-  const json = parseJsonObject(body.toString());
+export function accessTokenOf(response: HttpResponse, call: StoreCall, retriableStatuses: readonly number[] = []): AccessToken {
+  const { status, body } = response;
   if (status !== 200) {
     const kind = status >= 500 || [408, 429, ...retriableStatuses].includes(status) ? 'unavailable' : 'denied';
-    throw new StoreError(kind, `${call.name} failed: ${describeStatus(status, json['error'], json['error_description'])}`);
+    throw new StoreError(kind, `${call.name} failed: ${describeStatus(response)}`);
   }
-  const { access_token: token, expires_in: seconds, expires_on: endSeconds = Infinity } = json;
+  const { access_token: token, expires_in: seconds, expires_on: endSeconds = Infinity } = parseJsonObject(body.toString());
   // Azure's metadata service sends the numbers as strings, and may return a cached token, so its end takes precedence.
   const expiresMs = Math.min(Date.now() + Number(seconds) * 1_000, Number(endSeconds) * 1_000);
   if (typeof token === 'string' && isHeaderText(token) && Number.isFinite(expiresMs)) return { token, expiresMs };

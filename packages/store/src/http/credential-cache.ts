@@ -8,7 +8,7 @@ import { routeNoteOf, type HttpProxy } from '@jackdaw/proxy';
 import { StoreError } from '../object-store.ts';
 import { StoreCalls, type StoreCall } from '../store-calls.ts';
 import { exchange, type HttpRequest, type HttpResponse } from './http-exchange.ts';
-import { defaultMaxResponseBytes } from './store-connection.ts';
+import { defaultMaxResponseBytes, RejectedCredentialsError } from './store-connection.ts';
 
 export interface CredentialService<Credentials> {
   /** Names the service in errors. */
@@ -56,9 +56,10 @@ export class CredentialCache<Credentials extends { readonly expiresMs: number }>
     return cached;
   }
 
-  /** Discards credentials that the server has rejected as expired or unknown. */
-  invalidate(credentials: object): void {
+  /** Discards credentials that the server has rejected, and returns the error that makes the connection retry with new ones. */
+  onRejected(credentials: object, message: string): RejectedCredentialsError {
     if (this.#cached === credentials) this.#cached = null;
+    return new RejectedCredentialsError('denied', message);
   }
 
   close(): void {

@@ -6,7 +6,7 @@
  */
 import type { Agent, ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { errorMessageOf } from '@jackdaw/base';
-import { openRequest, proxyFor, routeNoteOf, type HttpProxy } from '@jackdaw/proxy';
+import { openRequest, proxyFor, routeNoteOf, secretsOf, type HttpProxy } from '@jackdaw/proxy';
 import { sizeOf, slicesOf } from '../object-body.ts';
 import { StoreError, type ObjectBody } from '../object-store.ts';
 import type { StoreCall } from '../store-calls.ts';
@@ -30,6 +30,8 @@ export interface HttpResponse {
   readonly headers: IncomingHttpHeaders;
   /** The body of an error response may be truncated. */
   readonly body: Buffer;
+  /** The request's credentials, which an error response may quote. Empty for a success. */
+  readonly secrets: readonly string[];
 }
 
 /** A pooled connection broke before any response arrived. Most likely the server had closed it while it was idle. */
@@ -72,11 +74,16 @@ export async function exchange(request: HttpRequest, call: StoreCall): Promise<H
     if (isRejectedUpload) outgoing.shouldKeepAlive = false;
     const body = await readBody(incoming, request, call);
     if (isRejectedUpload || !outgoing.writableEnded) outgoing.destroy();
-    return { status, headers: incoming.headers, body };
+    return { status, headers: incoming.headers, body, secrets: status < 300 ? [] : credentialsIn(request) };
   } catch (error) {
     outgoing.destroy();
     throw error;
   }
+}
+
+function credentialsIn({ url, headers, body }: HttpRequest): string[] {
+  const isForm = headers['content-type'] === 'application/x-www-form-urlencoded' && Buffer.isBuffer(body);
+  return secretsOf({ url, headers, form: isForm ? body.toString() : '' });
 }
 
 function begin({ method, url, headers, body, agent, proxy }: HttpRequest, call: StoreCall): ClientRequest {

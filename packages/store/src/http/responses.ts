@@ -1,4 +1,5 @@
 /** Validates and describes the responses of object stores. */
+import { printableReason, reasonIn } from '@jackdaw/proxy';
 import { StoreError, type ObjectInfo } from '../object-store.ts';
 import type { StoreCall } from '../store-calls.ts';
 import type { HttpResponse } from './http-exchange.ts';
@@ -9,16 +10,11 @@ export type JsonObject = Readonly<Record<string, unknown>>;
 export const maxListResponseBytes = 8 * 1024 * 1024;
 /** The limit on consecutive empty pages in one listing. A versioned bucket returns them for long runs of deleted keys. */
 export const maxEmptyPages = 1_000;
-const maxShownLength = 300;
 
-/** Describes an error response in one line. Details that are not strings are left out. */
-export function describeStatus(status: number, ...details: readonly unknown[]): string {
+/** Describes an error response in one line. Without a detail that is a string, it uses the reason in a JSON or plain body. */
+export function describeStatus({ status, body, secrets }: HttpResponse, ...details: readonly unknown[]): string {
   const text = details.filter((detail) => typeof detail === 'string').join(': ');
-  const line = text
-    .slice(0, maxShownLength)
-    .replaceAll(/[\p{Cc}\p{Cf}]/gu, ' ')
-    .trim();
-  return line === '' ? `HTTP ${status}` : `HTTP ${status} ${line}`;
+  return `HTTP ${status} ${printableReason(text || reasonIn(body.toString()), secrets)}`.trim();
 }
 
 /** Returns an empty object for anything but a JSON object. The parser's error is dropped, because it may quote a secret. */

@@ -1,4 +1,7 @@
-/** Keeps the connections to a store's server, and retries a request that met a stale connection or a write that was throttled. */
+/**
+ * Keeps the connections to a store's server. It retries a write that was throttled, and any request once after a stale connection
+ * and once after its temporary credentials were rejected.
+ */
 import type { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newAgent, routeNoteOf, type HttpProxy } from '@jackdaw/proxy';
@@ -18,6 +21,9 @@ export class ThrottledError extends StoreError {}
 
 /** The server is overloaded, and does not guarantee that it has left the request unexecuted. */
 export class ServerBusyError extends StoreError {}
+
+/** The server has rejected temporary credentials without executing the request. The next attempt gets new ones. */
+export class RejectedCredentialsError extends StoreError {}
 
 /** The size limit for a response that is neither an object nor a listing. */
 export const defaultMaxResponseBytes = 64 * 1024;
@@ -50,6 +56,7 @@ export class StoreConnection {
     let agent: Agent | false = this.#agent;
     /** The error of an earlier attempt that the server may have executed. */
     let inDoubt: StoreError | null = null;
+    let hasRenewed = false;
     const send: Send = (request) => exchange({ ...request, agent, proxy: this.#proxy }, call);
     for (let throttled = 0; ;) {
       try {
@@ -58,6 +65,7 @@ export class StoreConnection {
         if (error instanceof StaleConnectionError || error instanceof ServerBusyError) inDoubt = error;
         const isThrottled = error instanceof ThrottledError || error instanceof ServerBusyError;
         if (error instanceof StaleConnectionError && agent !== false) agent = false;
+        else if (error instanceof RejectedCredentialsError && !hasRenewed) hasRenewed = true;
         else if (isThrottled && isWrite && ++throttled < maxThrottledAttempts) {
           await sleep(throttleBackoffMs, undefined, { signal: call.signal });
         } else {

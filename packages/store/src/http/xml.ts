@@ -1,6 +1,7 @@
 /**
  * Extracts elements from the XML responses of S3, STS and Azure. Their structure is simple, so no full parser is needed.
  */
+import type { HttpResponse } from './http-exchange.ts';
 import { describeStatus } from './responses.ts';
 
 const namedEntities: ReadonlyMap<string, string> = new Map([
@@ -36,7 +37,7 @@ function decodeEntity(entity: string, name: string): string {
 }
 
 /** Describes an error response in one line. The rest of the document is omitted, because it can repeat the request's token. */
-export function describeErrorDocument(status: number, body: Buffer): string {
-  const xml = body.toString();
-  return describeStatus(status, textOf(xml, 'Code'), textOf(xml, 'Message'));
+export function describeErrorDocument(response: HttpResponse): string {
+  const xml = response.body.toString();
+  return describeStatus(response, textOf(xml, 'Code'), textOf(xml, 'Message'));
 }

@@ -46,13 +46,13 @@ export class CredentialProvider {
     return this.#supply instanceof CredentialCache ? await this.#supply.get() : this.#supply;
   }
 
-  /** Discards credentials that the server has rejected as expired or unknown. */
-  invalidate(credentials: Credentials): void {
-    if (this.#supply instanceof CredentialCache) this.#supply.invalidate(credentials);
+  /** Null for an access key, which cannot be renewed. */
+  get cache(): CredentialCache<TemporaryCredentials> | null {
+    return this.#supply instanceof CredentialCache ? this.#supply : null;
   }
 
   close(): void {
-    if (this.#supply instanceof CredentialCache) this.#supply.close();
+    this.cache?.close();
   }
 }
 
@@ -94,10 +94,11 @@ async function askInstance({ url }: InstanceSource, call: CredentialCall): Promi
   return parseJsonCredentials(await call.send({ method: 'GET', url: new URL(roles + encodeURIComponent(role)), headers }), call);
 }
 
-function bodyOf({ status, body }: HttpResponse, call: StoreCall): string {
+function bodyOf(response: HttpResponse, call: StoreCall): string {
+  const { status, body } = response;
   if (status === 200) return body.toString();
   const isRetriable = status >= 500 || status === 408 || status === 429 || retriableErrors.has(textOf(body.toString(), 'Code'));
-  throw new StoreError(isRetriable ? 'unavailable' : 'denied', `${call.name} failed: ${describeErrorDocument(status, body)}`);
+  throw new StoreError(isRetriable ? 'unavailable' : 'denied', `${call.name} failed: ${describeErrorDocument(response)}`);
 }
 
 function parseJsonCredentials(response: HttpResponse, call: StoreCall): TemporaryCredentials {

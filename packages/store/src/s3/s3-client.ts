@@ -77,9 +77,10 @@ export class S3Client {
     const response = await send({ method, url, headers, body, maxResponseBytes, into: request.into });
     if (response.status >= 200 && response.status < 300) return response;
     const code = textOf(response.body.toString(), 'Code');
-    if (credentialErrors.has(code)) this.#credentials.invalidate(credentials);
     const hint = this.#hintFor(request, response, code);
-    const message = `${call.name} failed: ${describeErrorDocument(response.status, response.body)}${hint && ` (${hint})`}`;
+    const message = `${call.name} failed: ${describeErrorDocument(response)}${hint && ` (${hint})`}`;
+    const { cache } = this.#credentials;
+    if (cache !== null && (response.status === 401 || credentialErrors.has(code))) throw cache.onRejected(credentials, message);
     if (response.status === 429) throw new ThrottledError('unavailable', message);
     throw new StoreError(errorKindOf(request, response.status, code), message);
   }
