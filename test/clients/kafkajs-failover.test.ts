@@ -1,6 +1,8 @@
 /** Tests that a kafkajs application with default settings keeps running when its group's coordinator is killed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { partitionFor } from '@jackdaw/coordinator';
+import { until } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
 import kafkajs from 'kafkajs';
 
@@ -39,4 +41,36 @@ test('a kafkajs consumer finds its new coordinator without a crash or a rebalanc
     { crashes, received: received.size, generations: generations.size },
     { crashes: [], received: 6, generations: 1 },
   );
+});
+
+test('a kafkajs consumer whose coordinator survives does not rejoin, which could make it skip records', async (context) => {
+  const config = { 'offsets.topic.num.partitions': '3', 'group.initial.rebalance.delay.ms': '0' };
+  const cluster = await startCluster({ brokers: 3, topics: { orders: { partitions: 3 }, prices: { partitions: 3 } }, config });
+  const kafka = new kafkajs.Kafka({ brokers: cluster.bootstrapServers.split(','), logLevel: kafkajs.logLevel.NOTHING });
+  const consumers: kafkajs.Consumer[] = [];
+  context.after(async () => {
+    await Promise.all(consumers.map((consumer) => consumer.disconnect()));
+    await cluster.stop();
+  });
+  const start = async (topic: string, offsetsPartition: number): Promise<{ joins: number; fetches: number }> => {
+    const groupId = ['a', 'b', 'c'].find((id) => partitionFor(id, 3) === offsetsPartition) ?? assert.fail();
+    const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100 });
+    consumers.push(consumer);
+    const counts = { joins: 0, fetches: 0 };
+    consumer.on(consumer.events.GROUP_JOIN, () => counts.joins++);
+    consumer.on(consumer.events.FETCH, () => counts.fetches++);
+    await consumer.subscribe({ topics: [topic] });
+    await consumer.run({ autoCommit: false, eachMessage: () => Promise.resolve() });
+    return counts;
+  };
+  const [moved, unaffected] = await Promise.all([start('orders', 0), start('prices', 1)]);
+  await cluster.waitForIsr(offsetsTopic, 3);
+  const victim = await cluster.waitForLeader(offsetsTopic, 0);
+  assert.notEqual(await cluster.waitForLeader(offsetsTopic, 1), victim);
+
+  await cluster.broker(victim).kill();
+  await until('the consumer of the killed coordinator has rejoined', () => moved.joins > 1);
+  const { fetches } = unaffected;
+  await until('the other consumer has gone on fetching', () => unaffected.fetches > fetches + 6);
+  assert.equal(unaffected.joins, 1);
 });

@@ -23,6 +23,7 @@ import { growthOf, sizeOfGroup, type GroupGrowth } from './group-size.ts';
 import { GroupTable } from './group-table.ts';
 import { settleGroups } from './idle-groups.ts';
 import { settleIntervalMs } from './limits.ts';
+import { listClassicConsumers, type ClassicConsumers } from './classic-consumers.ts';
 import { listGroups } from './list-groups.ts';
 import { onGroupsLoaded, replayMarker, replayRecord } from './loading.ts';
 import { describeGroupError } from './modern/describe.ts';
@@ -324,6 +325,10 @@ export class GroupShard implements GroupShardApi {
     // If the partition has moved to another broker, return no groups and no error. The new coordinator lists them.
     if (error === ErrorCode.NOT_COORDINATOR) return { errorCode: ErrorCode.NONE, groups: [] };
     return { errorCode: error, groups: error === ErrorCode.NONE ? listGroups(this.#state, request) : [] };
+  }
+
+  listClassicConsumers(): ClassicConsumers[] {
+    return listClassicConsumers(this.#state);
   }
 
   deleteGroups(groupIds: readonly string[], context: RequestContext, reply: Reply<messages.DeletableGroupResult[]>): void {

@@ -15,6 +15,7 @@ import { registerFirstUsers } from '../api/shared/register-first-users.ts';
 import { heldWhileLoading } from '../api/dispatch/held-handler.ts';
 import { LostPeers } from '../core/peers/lost-peers.ts';
 import { ClientWorkarounds } from '../core/workarounds/client-workarounds.ts';
+import { findMovedConsumers } from '../core/workarounds/moved-consumers.ts';
 import { WorkaroundSwitches } from '../core/workarounds/switches.ts';
 import { TopicCreation } from '../api/shared/topic-creation.ts';
 import type { BrokerServices } from '../api/dispatch/broker-services.ts';
@@ -451,6 +452,8 @@ export class NodeParts {
       switches: new WorkaroundSwitches(() => config.view.list('jackdaw.disabled.client.workarounds')),
       image: () => this.core.metadata.image,
       lostPeers: this.#lostPeers,
+      findMovedConsumers: (partitions) =>
+        findMovedConsumers({ image: () => this.core.metadata.image, peers: this.peers }, partitions),
       nodeId: config.nodeId,
       clock: platform.clock,
       timers,

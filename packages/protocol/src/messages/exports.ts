@@ -85,6 +85,7 @@ export * from './92-delete-share-group-offsets.ts';
 export * from './93-streams-group-topology-description-update.ts';
 export * from './94-unregister-controller.ts';
 export * from './own-backup.ts';
+export * from './own-classic-consumers.ts';
 export * from './own-clients.ts';
 export * from './own-deduplication.ts';
 export * from './own-overdue-queues.ts';

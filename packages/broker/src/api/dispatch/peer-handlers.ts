@@ -26,6 +26,7 @@ import { measureOffsets } from '../../features/lag/measure-offsets.ts';
 import { readSharePositions } from '../../features/lag/share-positions.ts';
 import { peerApis } from '../../core/peers/peer-apis.ts';
 import { peerHandler, PeerService } from '../../core/peers/peer-service.ts';
+import { listClassicConsumers } from '../../core/workarounds/moved-consumers.ts';
 
 export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, apiKey: number) => void): PeerService {
   const { writeTxnMarkers, addPartitionsToTxn } = peerApis;
@@ -66,6 +67,7 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
       peerHandler(peerApis.cutBackup, (request) => broker.features.backup.cut(request)),
       peerHandler(peerApis.uploadBackup, (request) => broker.features.backup.upload(request)),
       peerHandler(peerApis.describeBackup, () => Promise.resolve(broker.features.backup.status())),
+      peerHandler(peerApis.listClassicConsumers, ({ partitions }) => listClassicConsumers(broker, partitions)),
     ],
     onError,
   });

@@ -93,6 +93,10 @@ export class GroupService implements Coordinator {
     return this.#runtime.isLoaded(partition);
   }
 
+  loadedShardAt(partition: number): GroupShard | undefined {
+    return this.isLoaded(partition) ? this.#runtime.shardAt(partition) : undefined;
+  }
+
   /** Returns the producer state of the group's partition, or null unless this broker leads it. */
   producersOf(groupId: string): ProducerState | null {
     const partition = this.partitionOf(groupId);

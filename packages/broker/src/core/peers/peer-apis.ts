@@ -13,6 +13,9 @@ import {
   forwardToRegistryKey,
   forwardToRegistryRequest,
   forwardToRegistryResponse,
+  listClassicConsumersKey,
+  listClassicConsumersRequest,
+  listClassicConsumersResponse,
   measureOffsetsKey,
   measureOffsetsRequest,
   measureOffsetsResponse,
@@ -82,4 +85,6 @@ export const peerApis = {
   cutBackup: api(cutBackupKey, cutBackupRequest, cutBackupResponse),
   uploadBackup: api(uploadBackupKey, uploadBackupRequest, uploadBackupResponse),
   describeBackup: ofKafka(apis.describeBackup),
+  // The following API requires `jackdaw.version` 7.
+  listClassicConsumers: api(listClassicConsumersKey, listClassicConsumersRequest, listClassicConsumersResponse),
 };

@@ -3,8 +3,13 @@
  *
  * The reader panics on two empty batches in a row, goes back to offset 1 if a response has only an empty batch, and returns every
  * control record to the application. Without these batches, it sees offset gaps, as it does in a log that Kafka has compacted.
+ *
+ * The reader also cannot get past a compressed batch whose last records were compacted away, unless the response continues with
+ * another record.
  */
 import {
+  batchBaseOffset,
+  batchCodec,
   batchLastOffset,
   batchRecordsCount,
   batchSizeInBytes,
@@ -16,24 +21,36 @@ import type { ReadBuffers } from '@jackdaw/log';
 import type { PartitionRead } from '../fetch/read-partition.ts';
 import type { WorkaroundSwitches } from './switches.ts';
 
-/** Returns `read` without the hidden batches. If nothing else is in it, reads on, because the client cannot advance by itself. */
+/** Returns `read` without the hidden batches. If no new record is left, reads on, because the client cannot advance by itself. */
 export async function withoutHiddenBatches(
   read: PartitionRead,
+  fetchOffset: number,
   readFrom: (fetchOffset: number) => PartitionRead | Promise<PartitionRead>,
   buffers: Pick<ReadBuffers, 'giveBack'>,
   switches: WorkaroundSwitches,
 ): Promise<PartitionRead> {
+  const canAdvanceWith = (batch: Uint8Array): boolean => !isHidden(batch) && !mayBeConsumed(batch, fetchOffset);
+  let batches = batchesOf(read.records);
+  const isUsable = !batches.some(isHidden) && batches.some(canAdvanceWith);
+  if (batches.length === 0 || isUsable || !switches.tryAct('kafka-go-batches')) return read;
+  let visible = Buffer.alloc(0);
   for (let current = read; ;) {
-    const batches = batchesOf(current.records);
     const last = batches.at(-1);
-    const visible = batches.filter((batch) => !isHidden(batch));
-    if (last === undefined || visible.length === batches.length || !switches.tryAct('kafka-go-batches')) return current;
-    const nextOffset = batchLastOffset(last, 0) + 1;
-    const copy = Buffer.concat(visible);
+    if (last === undefined && (visible.length === 0 || current.unreadBatchBytes !== undefined)) return current;
+    const nextOffset = last === undefined || batches.some(canAdvanceWith) ? null : batchLastOffset(last, 0) + 1;
+    visible = Buffer.concat([visible, ...batches.filter((batch) => !isHidden(batch))]);
     for (const chunk of current.records) buffers.giveBack(chunk);
-    if (copy.length > 0) return { ...current, records: [copy], sizeBytes: copy.length };
+    if (nextOffset === null) return { ...(last === undefined ? read : current), records: [visible], sizeBytes: visible.length };
     current = await readFrom(nextOffset);
+    batches = batchesOf(current.records);
   }
+}
+
+/** Whether the fetch starts inside a compressed batch that has lost records, so that it may start after the last one left. */
+function mayBeConsumed(batch: Uint8Array, fetchOffset: number): boolean {
+  const baseOffset = batchBaseOffset(batch, 0);
+  const hasGaps = batchRecordsCount(batch, 0) <= batchLastOffset(batch, 0) - baseOffset;
+  return fetchOffset > baseOffset && hasGaps && batchCodec(batch, 0) !== 0;
 }
 
 /** Returns the whole batches. A read whose first batch is too large has only the start of that batch. */

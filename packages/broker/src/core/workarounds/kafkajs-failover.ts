@@ -3,10 +3,11 @@
  *
  * kafkajs looks up its coordinator only when it joins. If that broker is gone, it retries it until the consumer crashes, and the
  * restarted consumer then waits for its own old session to expire. But NOT_LEADER_OR_FOLLOWER on any fetch makes it rejoin. So
- * after a coordinator has been fenced, each kafkajs fetch connection gets that error once.
+ * after a coordinator has been fenced, each fetch connection of its kafkajs consumers gets that error once. Other consumers are
+ * left alone, because kafkajs forgets its position when it rejoins, and may skip records unless it has committed an offset.
  *
- * A fetch does not name its group, so consumers whose coordinator is healthy rejoin too. The rejoin of a group's leader would
- * start a rebalance, so for a short time the coordinator keeps the generation unless the leader computes another assignment.
+ * The rejoin of a group's leader would start a rebalance, so for a short time the coordinator keeps the generation unless the
+ * leader computes another assignment.
  *
  * A flapping broker causes one rejoin, because it coordinates no groups until it is elected again.
  */
@@ -15,6 +16,7 @@ import type { MetadataDelta, MetadataImage } from '@jackdaw/metadata';
 import { ApiKey, internalTopics } from '@jackdaw/protocol';
 import { sleep } from '../../runtime/time/sleep.ts';
 import type { LostPeers } from '../peers/lost-peers.ts';
+import type { ConsumerFilter } from './moved-consumers.ts';
 import { isKafkajs, type ClientTraits } from './recognition.ts';
 import type { WorkaroundSwitches } from './switches.ts';
 
@@ -25,6 +27,24 @@ export interface KafkajsFailoverOptions {
   readonly image: () => MetadataImage;
   readonly lostPeers: Pick<LostPeers, 'isFencingExpected'>;
   readonly switches: WorkaroundSwitches;
+  /** Finds the consumers whose groups are in these partitions of `__consumer_offsets`. */
+  readonly findMovedConsumers: (partitions: Iterable<number>) => Promise<ConsumerFilter>;
+}
+
+interface FetchContext {
+  readonly connection: ClientTraits;
+  readonly version: number;
+  readonly clientId: string;
+}
+
+interface Failover {
+  readonly number: number;
+  readonly atMs: number;
+  readonly partitions: ReadonlySet<number>;
+  /** Starts with the first fetch from kafkajs, so that other clusters do not pay for it. */
+  lookup: Promise<void> | null;
+  /** Null until the lookup has finished. */
+  isMoved: ConsumerFilter | null;
 }
 
 /** Lets the other brokers apply the fencing first, because the client may ask any of them for its coordinator. */
@@ -37,15 +57,16 @@ const pollIntervalMs = 10;
 
 export class KafkajsFailover {
   readonly #options: KafkajsFailoverOptions;
-  /** The brokers that are leaving, and that have lost their groups to other brokers. */
-  readonly #departingCoordinators = new Set<NodeId>();
-  /** For each connection, the value of `#promptCount` at its last fetch. */
-  readonly #seenPrompts = new WeakMap<ClientTraits, number>();
+  /** The brokers that are leaving, with the partitions of `__consumer_offsets` that they have lost to other brokers. */
+  readonly #departingCoordinators = new Map<NodeId, Set<number>>();
+  /** The partitions of the fenced coordinators, until their failover is announced. */
+  #movedPartitions = new Set<number>();
+  #failover: Failover | null = null;
+  /** For each connection, the number of the last failover that it has been considered for. */
+  readonly #seenFailovers = new WeakMap<ClientTraits, number>();
   /** Wakes the kafkajs fetches that are waiting for records. */
   readonly #waitingFetches = new Set<() => void>();
-  #promptCount = 0;
   #promptTimer: Timer | null = null;
-  #lastPromptMs = -Infinity;
   #lastDepartureMs = -Infinity;
 
   constructor(options: KafkajsFailoverOptions) {
@@ -55,12 +76,15 @@ export class KafkajsFailover {
   onMetadata(delta: Pick<MetadataDelta, 'partitions'>): void {
     const { nodeId, clock, timers } = this.#options;
     const { brokers } = this.#options.image();
-    for (const { topicName, before, after } of delta.partitions()) {
+    for (const { topicName, partitionId, before, after } of delta.partitions()) {
       if (topicName !== internalTopics.consumerOffsets || before === null) continue;
       if (before.leader === after.leader || before.leader === nodeId || before.leader < 0) continue;
-      this.#departingCoordinators.add(before.leader);
+      this.#departingCoordinators.set(
+        before.leader,
+        (this.#departingCoordinators.get(before.leader) ?? new Set<number>()).add(partitionId),
+      );
     }
-    for (const brokerId of this.#departingCoordinators) {
+    for (const [brokerId, partitions] of this.#departingCoordinators) {
       const broker = brokers.get(brokerId);
       if (broker?.fenced === false && (broker.inControlledShutdown || broker.sideline?.reason === 'silent')) {
         this.#lastDepartureMs = clock.monotonicMs();
@@ -70,23 +94,33 @@ export class KafkajsFailover {
       // A former coordinator that keeps running redirects its groups itself, with NOT_COORDINATOR.
       if (broker?.fenced === false) continue;
       this.#lastDepartureMs = clock.monotonicMs();
+      for (const partition of partitions) this.#movedPartitions.add(partition);
       this.#promptTimer?.cancel();
-      this.#promptTimer = timers.setTimer(promptDelayMs, () => this.#prompt());
+      this.#promptTimer = timers.setTimer(promptDelayMs, () => this.#announceFailover());
     }
   }
 
   /** Whether a Fetch request must fail with NOT_LEADER_OR_FOLLOWER. True at most once per connection and failover. */
-  shouldRejectFetch(connection: ClientTraits, version: number): boolean {
+  shouldRejectFetch({ connection, version, clientId }: FetchContext, topics: Parameters<ConsumerFilter>[1]): boolean {
     if (!isKafkajs(connection, ApiKey.Fetch, version)) return false;
-    const seen = this.#seenPrompts.get(connection);
-    this.#seenPrompts.set(connection, this.#promptCount);
-    const isDue = seen === undefined ? this.#msSince(this.#lastPromptMs) < newConnectionsMs : seen !== this.#promptCount;
-    return isDue && this.#options.switches.tryAct('kafkajs-rejoin');
+    const failover = this.#failover;
+    const isRecent = failover !== null && this.#msSince(failover.atMs) < newConnectionsMs;
+    const seen = this.#seenFailovers.get(connection) ?? (failover?.number ?? 0) - (isRecent ? 1 : 0);
+    this.#seenFailovers.set(connection, seen);
+    if (failover === null || seen === failover.number) return false;
+    if (failover.isMoved === null) {
+      failover.lookup ??= this.#lookUpConsumers(failover);
+      return false;
+    }
+    this.#seenFailovers.set(connection, failover.number);
+    // Only the latest failover's consumers are known.
+    const hasMissedOne = seen < failover.number - 1;
+    return (hasMissedOne || failover.isMoved(clientId, topics)) && this.#options.switches.tryAct('kafkajs-rejoin');
   }
 
   /** Calls `wakeUp` if the fetch must be rejected while it is waiting for records. */
   whileFetchWaits(connection: ClientTraits, wait: Promise<void>, wakeUp: () => void): Promise<void> {
-    if (!this.#seenPrompts.has(connection)) return wait;
+    if (!this.#seenFailovers.has(connection)) return wait;
     this.#waitingFetches.add(wakeUp);
     return wait.finally(() => this.#waitingFetches.delete(wakeUp));
   }
@@ -125,9 +159,20 @@ export class KafkajsFailover {
     while (lostPeers.isFencingExpected) await sleep(timers, pollIntervalMs);
   }
 
-  #prompt(): void {
-    this.#promptCount++;
-    this.#lastPromptMs = this.#options.clock.monotonicMs();
+  #announceFailover(): void {
+    const number = (this.#failover?.number ?? 0) + 1;
+    const atMs = this.#options.clock.monotonicMs();
+    this.#failover = { number, atMs, partitions: this.#movedPartitions, lookup: null, isMoved: null };
+    this.#movedPartitions = new Set();
+    this.#wakeUpFetches();
+  }
+
+  async #lookUpConsumers(failover: Failover): Promise<void> {
+    failover.isMoved = await this.#options.findMovedConsumers(failover.partitions);
+    this.#wakeUpFetches();
+  }
+
+  #wakeUpFetches(): void {
     for (const wakeUp of this.#waitingFetches) wakeUp();
   }
 

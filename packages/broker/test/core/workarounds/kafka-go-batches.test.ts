@@ -23,7 +23,7 @@ async function offsetsSent(log: string, batchesPerRead: number, disabled: string
     return { ...failed(ErrorCode.NONE), records, sizeBytes: Buffer.concat(records).length };
   };
   const switches = new WorkaroundSwitches(() => disabled);
-  const read = await withoutHiddenBatches(readFrom(0), readFrom, { giveBack: () => undefined }, switches);
+  const read = await withoutHiddenBatches(readFrom(0), 0, readFrom, { giveBack: () => undefined }, switches);
   const bytes = Buffer.concat(read.records);
   assert.equal(read.sizeBytes, bytes.length);
   return Array.from(eachBatch(bytes), (position) => batchBaseOffset(bytes, position));
@@ -37,6 +37,32 @@ test('kafka-go gets no empty batches, and no control batches except transaction 
 test('a read that has only hidden batches continues to the next record, or is empty at the end of the log', async () => {
   assert.deepEqual(await offsetsSent('C.CRR', 1), [3]);
   assert.deepEqual(await offsetsSent('C..', 2), []);
+});
+
+test('kafka-go gets the next batch too if it fetches from the compacted end of a compressed batch', async () => {
+  const records = [{ key: null, value: new Uint8Array(10), timestamp: 0 }];
+  const compacted = encodeBatch({ records, baseOffset: 0, lastOffset: 2 });
+  const codecPosition = 22;
+  compacted[codecPosition] = 1;
+  const next = encodeBatch({ records, baseOffset: 3, lastOffset: 3 });
+  const sent = async (fetchOffset: number, log: Uint8Array[]): Promise<Buffer> => {
+    const readFrom = (offset: number): PartitionRead => {
+      const batches = offset < 3 ? log.slice(0, 1) : log.slice(1);
+      return { ...failed(ErrorCode.NONE), records: batches, sizeBytes: Buffer.concat(batches).length };
+    };
+    const switches = new WorkaroundSwitches(() => []);
+    const read = await withoutHiddenBatches(
+      readFrom(fetchOffset),
+      fetchOffset,
+      readFrom,
+      { giveBack: () => undefined },
+      switches,
+    );
+    return Buffer.concat(read.records);
+  };
+  assert.deepEqual(await sent(1, [compacted, next]), Buffer.concat([compacted, next]));
+  assert.deepEqual(await sent(0, [compacted, next]), Buffer.from(compacted));
+  assert.deepEqual(await sent(1, [compacted]), Buffer.from(compacted));
 });
 
 test('kafka-go is recognized by Fetch v10 after ApiVersions v0', () => {

@@ -31,7 +31,12 @@ function setUp(disabled: string[] = []) {
     callbacks.add(callback);
     return { cancel: () => void callbacks.delete(callback) };
   };
-  const kafkajs = new KafkajsFailover({ nodeId: 1, clock, timers: { setTimer }, image, lostPeers, switches });
+  const lookups: number[][] = [];
+  const findMovedConsumers = (partitions: Iterable<number>) => {
+    lookups.push([...partitions]);
+    return Promise.resolve((clientId: string) => clientId === 'moved');
+  };
+  const kafkajs = new KafkajsFailover({ nodeId: 1, clock, timers: { setTimer }, image, lostPeers, switches, findMovedConsumers });
   const fireTimers = (): void => {
     const due = [...callbacks];
     callbacks.clear();
@@ -40,60 +45,81 @@ function setUp(disabled: string[] = []) {
   /** Puts broker 2 into a state. In the same change, it loses a partition of each of the topics. */
   const change = (state: keyof typeof states, ...topicNames: string[]): void => {
     brokers.set(2, states[state]);
-    const partitions = topicNames.map((topicName) => ({ topicName, before: { leader: 2 }, after: { leader: 3 } }));
+    const partitions = topicNames.map((topicName) => ({
+      topicName,
+      partitionId: 7,
+      before: { leader: 2 },
+      after: { leader: 3 },
+    }));
     kafkajs.onMetadata({ partitions: () => partitions } as unknown as MetadataDelta);
     fireTimers();
   };
   const connection = newConnection();
-  const isRejected = (): boolean => kafkajs.shouldRejectFetch(connection, 11);
-  assert.equal(isRejected(), false);
-  return { time, kafkajs, lostPeers, switches, change, connection, isRejected, fireTimers };
+  /** Checks the fetch again after the lookup, as a waiting fetch does. */
+  const isRejected = async (fetch: Partial<Parameters<KafkajsFailover['shouldRejectFetch']>[0]> = {}): Promise<boolean> => {
+    const check = (): boolean => kafkajs.shouldRejectFetch({ connection, version: 11, clientId: 'moved', ...fetch }, []);
+    return check() || (await nextTurn().then(check));
+  };
+  assert.equal(kafkajs.shouldRejectFetch({ connection, version: 11, clientId: 'moved' }, []), false);
+  return { time, kafkajs, lostPeers, switches, change, connection, isRejected, fireTimers, lookups };
 }
 
-test('after a coordinator is fenced, one fetch of each kafkajs connection is rejected', () => {
-  const { time, kafkajs, switches, change, isRejected } = setUp();
+test('after a coordinator is fenced, one fetch on each connection of its kafkajs consumers is rejected', async () => {
+  const { time, switches, change, isRejected, lookups } = setUp();
   change('fenced', '__consumer_offsets');
-  assert.equal(kafkajs.shouldRejectFetch(newConnection(), 11), true);
+  assert.deepEqual(lookups, []);
+  assert.equal(await isRejected({ connection: newConnection() }), true);
+  assert.equal(await isRejected({ connection: newConnection(), clientId: 'unaffected' }), false);
   time.nowMs = 60_000;
-  assert.equal(kafkajs.shouldRejectFetch(newConnection(), 11), false);
-  assert.deepEqual([isRejected(), isRejected()], [true, false]);
+  assert.equal(await isRejected({ connection: newConnection() }), false);
+  assert.deepEqual([await isRejected(), await isRejected()], [true, false]);
   assert.equal(switches.counts.get('kafkajs-rejoin'), 2);
+  assert.deepEqual(lookups, [[7]]);
 });
 
-test('a client that sends ApiVersions on its fetch connection, or another version of Fetch, is not taken for kafkajs', () => {
-  const { kafkajs, change } = setUp();
+test('a connection that has not fetched between two failovers is rejected, whichever group it belongs to', async () => {
+  const { change, isRejected } = setUp();
   change('fenced', '__consumer_offsets');
-  for (const version of [0, 2, 3]) assert.equal(kafkajs.shouldRejectFetch(newConnection(version), 11), false);
-  for (const version of [10, 12]) assert.equal(kafkajs.shouldRejectFetch(newConnection(), version), false);
+  change('fenced', '__consumer_offsets');
+  assert.equal(await isRejected({ clientId: 'unaffected' }), true);
 });
 
-test('a clean stop prompts once, when the broker is fenced, and a move between live brokers does not', () => {
+test('a fetch after ApiVersions, or of another version, is not taken for kafkajs', async () => {
+  const { change, isRejected } = setUp();
+  change('fenced', '__consumer_offsets');
+  for (const version of [0, 2, 3]) assert.equal(await isRejected({ connection: newConnection(version) }), false);
+  for (const version of [10, 12]) assert.equal(await isRejected({ version }), false);
+});
+
+test('a clean stop prompts once, when the broker is fenced, and a move between live brokers does not', async () => {
   const { change, isRejected } = setUp();
   change('live', '__consumer_offsets');
   change('stopping', '__consumer_offsets');
   change('stopping', '__consumer_offsets');
-  assert.equal(isRejected(), false);
+  assert.equal(await isRejected(), false);
   change('fenced');
-  assert.deepEqual([isRejected(), isRejected()], [true, false]);
+  assert.deepEqual([await isRejected(), await isRejected()], [true, false]);
 });
 
-test('a flapping broker causes one rejoin', () => {
+test('a flapping broker causes one rejoin', async () => {
   const { change, isRejected } = setUp();
   change('fenced', '__consumer_offsets');
-  assert.equal(isRejected(), true);
+  assert.equal(await isRejected(), true);
   for (let flap = 0; flap < 10; flap++) {
     change('live');
     change('fenced', 'orders');
-    assert.equal(isRejected(), false);
+    assert.equal(await isRejected(), false);
   }
 });
 
-test('a waiting kafkajs fetch is woken up by the prompt', async () => {
-  const { kafkajs, change, connection } = setUp();
-  let wakeUp = (): void => undefined;
-  const wait = kafkajs.whileFetchWaits(connection, new Promise((resolve) => (wakeUp = resolve)), () => wakeUp());
+test('a waiting kafkajs fetch is woken up by the failover, and again by the result of the lookup', async () => {
+  const { kafkajs, change, connection, isRejected } = setUp();
+  let wakeUps = 0;
+  void kafkajs.whileFetchWaits(connection, new Promise(() => undefined), () => wakeUps++);
   change('fenced', '__consumer_offsets');
-  assert.equal(await Promise.race([wait.then(() => 'woken'), nextTurn('waiting')]), 'woken');
+  assert.equal(wakeUps, 1);
+  await isRejected();
+  assert.equal(wakeUps, 2);
 });
 
 test("a kafkajs leader's rejoin keeps the generation only shortly after a failover", () => {
@@ -131,7 +157,7 @@ test("kafkajs's JoinGroup gets NOT_COORDINATOR from a coordinator that is still 
   assert.equal(setUp().kafkajs.shouldHideLoading(newConnection(3), 5), false);
 });
 
-test('a disabled workaround neither acts nor counts', () => {
+test('a disabled workaround neither acts nor counts', async () => {
   const { kafkajs, lostPeers, switches, change, isRejected } = setUp([
     'kafkajs-rejoin',
     'kafkajs-generation',
@@ -140,6 +166,6 @@ test('a disabled workaround neither acts nor counts', () => {
   lostPeers.onStreamEnd(2);
   assert.equal(kafkajs.maybeDelayMetadata(newConnection(), 6), null);
   change('fenced', '__consumer_offsets');
-  assert.deepEqual([isRejected(), kafkajs.shouldKeepGeneration(newConnection(), 5)], [false, false]);
+  assert.deepEqual([await isRejected(), kafkajs.shouldKeepGeneration(newConnection(), 5)], [false, false]);
   assert.deepEqual(new Set(switches.counts.values()), new Set([0]));
 });

@@ -1,0 +1,95 @@
+/**
+ * Finds out which consumers have lost their group coordinator.
+ *
+ * A fetch does not name its group, but it has a client id and topics. The new coordinators know both for each of their members.
+ */
+import { Slices, type EventLoop, type NodeId, type Timers } from '@jackdaw/base';
+import type { GroupShard } from '@jackdaw/coordinator';
+import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
+import { ErrorCode, internalTopics, type ListClassicConsumersResponse } from '@jackdaw/protocol';
+import { sleep } from '../../runtime/time/sleep.ts';
+import { peerApis } from '../peers/peer-apis.ts';
+import { PeerError, type PeerClient } from '../peers/peer-client.ts';
+
+type Groups = ListClassicConsumersResponse['groups'];
+
+/** Whether a fetch with this client id and these topics may come from one of the consumers. */
+export type ConsumerFilter = (clientId: string, topics: readonly { readonly topic: string }[]) => boolean;
+
+export interface AskingBroker {
+  readonly image: () => MetadataImage;
+  readonly peers: Pick<PeerClient, 'call'>;
+}
+
+export interface CoordinatingBroker extends EventLoop {
+  readonly timers: Timers;
+  readonly groups: { readonly loadedShardAt: (partition: number) => GroupShard | undefined };
+}
+
+const loadWaitMs = 1_500;
+const timeoutMs = loadWaitMs + 500;
+const pollIntervalMs = 10;
+/** Bounds the client ids and topics in a response. */
+const maxNames = 20_000;
+
+const everyConsumer: ConsumerFilter = () => true;
+
+/** Asks the coordinators of these partitions of `__consumer_offsets`. If one of them fails, the filter matches every fetch. */
+export async function findMovedConsumers(broker: AskingBroker, partitions: Iterable<number>): Promise<ConsumerFilter> {
+  const image = broker.image();
+  if (jackdawLevel(image) < jackdawLevels.since080) return everyConsumer;
+  const partitionsByLeader = new Map<NodeId, number[]>();
+  for (const partition of partitions) {
+    const leader = image.topicByName(internalTopics.consumerOffsets)?.partitions.get(partition)?.leader ?? -1;
+    partitionsByLeader.set(leader, [...(partitionsByLeader.get(leader) ?? []), partition]);
+  }
+  const calls = Array.from(partitionsByLeader, ([leader, led]) =>
+    broker.peers.call(leader, peerApis.listClassicConsumers, { request: { partitions: led }, timeoutMs }),
+  );
+  try {
+    const responses = await Promise.all(calls);
+    if (responses.some(({ errorCode }) => errorCode !== ErrorCode.NONE)) return everyConsumer;
+    return filterOf(responses.flatMap(({ groups }) => groups));
+  } catch (error) {
+    if (error instanceof PeerError) return everyConsumer;
+    throw error;
+  }
+}
+
+/** Handles another broker's request, which usually arrives while the partitions are still loading. */
+export async function listClassicConsumers(
+  broker: CoordinatingBroker,
+  partitions: readonly number[],
+): Promise<ListClassicConsumersResponse> {
+  const deadlineMs = broker.clock.monotonicMs() + loadWaitMs;
+  const slices = new Slices('ListClassicConsumers', broker);
+  const groups: Groups[number][] = [];
+  let names = 0;
+  for (const partition of partitions) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    while (broker.groups.loadedShardAt(partition) === undefined && broker.clock.monotonicMs() < deadlineMs)
+      await sleep(broker.timers, pollIntervalMs);
+    const shard = broker.groups.loadedShardAt(partition);
+    if (shard === undefined) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, groups: [] };
+    for (const group of shard.listClassicConsumers()) {
+      names += group.clientIds.length + (group.topics?.length ?? 0);
+      if (names > maxNames) return { errorCode: ErrorCode.MESSAGE_TOO_LARGE, groups: [] };
+      groups.push(group);
+    }
+  }
+  return { errorCode: ErrorCode.NONE, groups };
+}
+
+function filterOf(groups: Groups): ConsumerFilter {
+  const subscriptions = new Map<string, (ReadonlySet<string> | null)[]>();
+  for (const { clientIds, topics } of groups) {
+    const subscription = topics === null ? null : new Set(topics);
+    for (const clientId of clientIds) {
+      const known = subscriptions.get(clientId);
+      if (known === undefined) subscriptions.set(clientId, [subscription]);
+      else known.push(subscription);
+    }
+  }
+  return (clientId, topics) =>
+    subscriptions.get(clientId)?.some((subscribed) => topics.some(({ topic }) => subscribed?.has(topic) ?? true)) ?? false;
+}
