@@ -64,6 +64,10 @@ export class Application {
     return Array.from(this.#groups.values(), ({ id }) => id);
   }
 
+  get hasStarted(): boolean {
+    return this.#producerState === 'ready' || this.#producer.crash !== null;
+  }
+
   sendNext(): void {
     if (this.#producerState === 'starting') return;
     this.#unsent.push(`r${this.#nextId++}`);

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expectDefined } from '@jackdaw/base';
 import { apis, electLeaders, Producer } from '@jackdaw/client';
 import { partitionFor } from '@jackdaw/coordinator';
-import { retryUntil } from '@jackdaw/harness';
+import { retryUntil, until } from '@jackdaw/harness';
 import type { FaultCluster } from '../../faults/cluster.ts';
 import type { Command } from '../matrix/client.ts';
 import {
@@ -75,11 +75,15 @@ export class Measurement {
       }
     };
     const common = { bootstrap: cluster.bootstrap.join(','), logDirectory: cluster.directory, idleRecords: this.#idleRecords };
-    for (const [{ name, recordsPerSend = 1 }, command] of installed)
-      this.#applications.push(new Application({ ...common, name, recordsPerSend, command, newGroupId }));
     this.#sender = setInterval(() => {
       for (const application of this.#applications) application.sendNext();
     }, sendIntervalMs);
+    for (const [{ name, recordsPerSend = 1 }, command] of installed) {
+      const application = new Application({ ...common, name, recordsPerSend, command, newGroupId });
+      this.#applications.push(application);
+      // Dozens of processes that start at once can starve each other until their requests time out.
+      await until(`${name} has started`, () => application.hasStarted, { timeoutMs: startTimeoutMs });
+    }
     await this.#waitUntilHealthy();
   }
 

@@ -64,7 +64,8 @@ const brokers = servers.split(',');
 const requireClient = createRequire(`${process.cwd()}/`);
 
 const kafkajsLibrary = withKafkajsApi(() => {
-  const kafka = new (requireClient('kafkajs') as typeof kafkajs).Kafka({ brokers });
+  const { Kafka } = requireClient('kafkajs') as typeof kafkajs;
+  const kafka = new Kafka({ brokers });
   return { producer: () => kafka.producer(), consumer: () => kafka.consumer({ groupId }) };
 });
 
@@ -111,7 +112,8 @@ const libraries: Record<string, Library> = {
   }),
   'node-rdkafka': {
     async producer() {
-      const producer = new (requireClient('node-rdkafka') as RdkafkaLibrary).HighLevelProducer({ 'bootstrap.servers': servers });
+      const { HighLevelProducer } = requireClient('node-rdkafka') as RdkafkaLibrary;
+      const producer = new HighLevelProducer({ 'bootstrap.servers': servers });
       producer.connect();
       await once(producer, 'ready');
       producer.setPollInterval(100);
