@@ -53,12 +53,20 @@ const promptDelayMs = 100;
 const newConnectionsMs = 15_000;
 /** How long after a coordinator's departure a rejoin is taken to be caused by it. */
 const rejoinMs = 60_000;
+/**
+ * A former coordinator that runs for this long has redirected its groups itself. One that is fenced sooner may already have been
+ * dead, because the controller moves a broker's partitions in batches and fences it last.
+ */
+const redirectMs = 15_000;
 const pollIntervalMs = 10;
 
 export class KafkajsFailover {
   readonly #options: KafkajsFailoverOptions;
-  /** The brokers that are leaving, with the partitions of `__consumer_offsets` that they have lost to other brokers. */
-  readonly #departingCoordinators = new Map<NodeId, Set<number>>();
+  /**
+   * For each broker, the partitions of `__consumer_offsets` that it has recently lost, and when. The time is infinite while the
+   * broker is stopping or silent, which can take any time.
+   */
+  readonly #formerCoordinators = new Map<NodeId, Map<number, number>>();
   /** The partitions of the fenced coordinators, until their failover is announced. */
   #movedPartitions = new Set<number>();
   #failover: Failover | null = null;
@@ -79,22 +87,24 @@ export class KafkajsFailover {
     for (const { topicName, partitionId, before, after } of delta.partitions()) {
       if (topicName !== internalTopics.consumerOffsets || before === null) continue;
       if (before.leader === after.leader || before.leader === nodeId || before.leader < 0) continue;
-      this.#departingCoordinators.set(
-        before.leader,
-        (this.#departingCoordinators.get(before.leader) ?? new Set<number>()).add(partitionId),
-      );
+      const moves = this.#formerCoordinators.get(before.leader) ?? new Map<number, number>();
+      this.#formerCoordinators.set(before.leader, moves.set(partitionId, clock.monotonicMs()));
     }
-    for (const [brokerId, partitions] of this.#departingCoordinators) {
+    for (const [brokerId, moves] of this.#formerCoordinators) {
       const broker = brokers.get(brokerId);
       if (broker?.fenced === false && (broker.inControlledShutdown || broker.sideline?.reason === 'silent')) {
         this.#lastDepartureMs = clock.monotonicMs();
+        for (const partition of moves.keys()) moves.set(partition, Infinity);
         continue;
       }
-      this.#departingCoordinators.delete(brokerId);
-      // A former coordinator that keeps running redirects its groups itself, with NOT_COORDINATOR.
-      if (broker?.fenced === false) continue;
+      for (const [partition, atMs] of moves) {
+        if (this.#msSince(atMs) > redirectMs || (atMs === Infinity && broker?.fenced === false)) moves.delete(partition);
+      }
+      if (moves.size === 0) this.#formerCoordinators.delete(brokerId);
+      if (moves.size === 0 || broker?.fenced === false) continue;
+      this.#formerCoordinators.delete(brokerId);
       this.#lastDepartureMs = clock.monotonicMs();
-      for (const partition of partitions) this.#movedPartitions.add(partition);
+      for (const partition of moves.keys()) this.#movedPartitions.add(partition);
       this.#promptTimer?.cancel();
       this.#promptTimer = timers.setTimer(promptDelayMs, () => this.#announceFailover());
     }

@@ -101,6 +101,19 @@ test('a clean stop prompts once, when the broker is fenced, and a move between l
   assert.deepEqual([await isRejected(), await isRejected()], [true, false]);
 });
 
+test('partitions that moved just before their coordinator was fenced count as part of the failover', async () => {
+  for (const [delayMs, expected] of [
+    [1_000, true],
+    [20_000, false],
+  ] as const) {
+    const { time, change, isRejected } = setUp();
+    change('live', '__consumer_offsets');
+    time.nowMs += delayMs;
+    change('fenced', 'orders');
+    assert.equal(await isRejected(), expected);
+  }
+});
+
 test('a flapping broker causes one rejoin', async () => {
   const { change, isRejected } = setUp();
   change('fenced', '__consumer_offsets');
