@@ -24,6 +24,9 @@ function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport>
       slowestLogDir: '/data',
       fsyncMs: 3,
       loopBusyPercent: 10,
+      cpuLimitMillicores: 0,
+      cpuThrottledPercent: 0,
+      cpuDelayMs: 0,
       laggingReplicas: [],
       symptoms: [],
       peers: [],
@@ -83,6 +86,7 @@ test('each problem has one finding, with its impact and the symptom first', () =
       factsOf({ unreachableBrokers: [2] }, [{ peers: [{ ...peer, connectionLimit: 'the limit' }] }, null]),
       /^failing_requests warning: Broker 2 rejects new connections/,
     ],
+    [withReports({ connectionLimit: 'too many files (ulimit -n)' }), /rejects new connections: .* Raise `ulimit -n`/],
     [factsOf({ offlineControllers: [9] }), /^voter_down degraded: Controller 9 is down/],
     [factsOf({ unreachableBrokers: [2] }), /^unreachable degraded: Broker 2 does not respond/],
     [factsOf({ staleNodes: [2] }), /^stale_metadata degraded: Node 2 has stale metadata/],
@@ -116,6 +120,43 @@ test('each problem has one finding, with its impact and the symptom first', () =
     const findings = assessHealth(facts).map((finding) => `${finding.kind} ${finding.impact}: ${findingText(finding)}`);
     assert.equal(findings.length, 1, `${expected}: ${findings.join('\n')}`);
     assert.match(findings[0] ?? '', expected);
+  }
+});
+
+const throttled = { cpuLimitMillicores: 250, cpuThrottledPercent: 95, cpuDelayMs: 300, fsyncMs: 280 };
+const textOf = (facts: HealthFacts): string => assessHealth(facts).map(findingText).join('\n');
+
+test('CPU throttling is named instead of the disk or the link that it makes seem slow', () => {
+  const leader = { symptoms: [slowWrites], laggingReplicas: [{ brokerId: 2, lagMs: 800 }] };
+  const sick = (reason: string) => [{ brokerId: 2, isSidelined: true, reason, detail: 'late', sinceMs: 0 }];
+  const cases = [
+    withReports({ ...leader, ...throttled }),
+    withReports(leader, throttled),
+    withReports({ ...throttled, symptoms: [{ ...slowWrites, operation: 'compaction' }] }),
+    factsOf({ sickBrokers: sick('disk') }, [{}, throttled]),
+    factsOf({ sickBrokers: sick('link') }, [{}, throttled]),
+    factsOf({ staleNodes: [2] }, [{}, throttled]),
+  ];
+  for (const text of cases.map(textOf)) {
+    assert.match(text, /CPU limit throttles broker \d \(250m\) in 95 % of the periods.*aise the CPU limit/);
+    assert.doesNotMatch(text, /fsyncs|check /i);
+  }
+});
+
+test('a slow disk or link is still named under a CPU limit', () => {
+  const slowDisk = { ...throttled, fsyncMs: 700 };
+  assert.match(textOf(withReports({ symptoms: [slowWrites], ...slowDisk })), /fsyncs take 700 ms.*CPU limit.*volumes.*CPU limit/);
+  const sickBrokers = [{ brokerId: 2, isSidelined: true, reason: 'disk', detail: 'late', sinceMs: 0 }];
+  assert.match(textOf(factsOf({ sickBrokers }, [{}, slowDisk])), /Check that disk/);
+  const laggingReplicas = [{ brokerId: 2, lagMs: 800 }];
+  const lightly = { cpuLimitMillicores: 1_000, cpuThrottledPercent: 10, cpuDelayMs: 12 };
+  assert.match(textOf(withReports({ symptoms: [slowWrites], laggingReplicas, ...lightly })), /2 lags\. Check the network[^;]*$/);
+});
+
+test('the lack of a controller explains writes that hang or are rejected', () => {
+  for (const errorCode of [ErrorCode.NONE, ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER]) {
+    const text = textOf(factsOf({ hasController: false }, [{ symptoms: [{ ...slowWrites, errorCode }] }, null]));
+    assert.match(text, /Writes on broker 1 .*; there is no active controller, so .* Start the stopped voters/);
   }
 });
 

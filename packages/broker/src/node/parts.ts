@@ -48,6 +48,7 @@ import { FirstBatches } from '../core/transactions/first-batches.ts';
 import { metricSources } from './metrics/metric-sources.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { createFeatures } from './features.ts';
+import { CpuThrottling } from './health/cpu-throttling.ts';
 import { HealthMonitor } from './health/health-monitor.ts';
 import { RequestOutcomes } from './health/request-outcomes.ts';
 import { Membership } from './membership.ts';
@@ -84,6 +85,7 @@ export class NodeParts {
   readonly contact: PeerContact;
   readonly sickness: SicknessWatch;
   readonly outcomes: RequestOutcomes;
+  readonly throttling: CpuThrottling;
   readonly monitor: HealthMonitor;
   readonly membership: Membership;
   readonly validationPool: ValidationPool;
@@ -117,6 +119,7 @@ export class NodeParts {
     this.contact = this.#newPeerContact();
     this.replica = this.#newReplicaCore();
     this.outcomes = this.#newOutcomes();
+    this.throttling = new CpuThrottling(environment.platform.cpuLimits, environment.platform.clock);
     this.monitor = new HealthMonitor(this);
     this.sickness = new SicknessWatch({
       environment,
@@ -125,7 +128,10 @@ export class NodeParts {
       lagMonitor: this.replica.replicas.lagMonitor,
       listeners: this.ports.listeners,
       lifecycle: () => this.membership.lifecycle,
-      onWindow: (loopDelayMs) => this.outcomes.closeWindow(loopDelayMs),
+      onWindow: (loopDelayMs) => {
+        this.throttling.closeWindow(loopDelayMs);
+        this.outcomes.closeWindow(loopDelayMs);
+      },
       onDiskFull: (path) => {
         this.features.onDiskFull();
         this.maintenance.onDiskFull(path);

@@ -1,6 +1,8 @@
 /** Judges the health of a cluster from a survey. The CLI, the console, /health/settled and the metrics share these rules. */
+import type { SickBroker } from '../admin/sick-brokers.ts';
 import { addressFindings } from './address-rules.ts';
 import { clockFindings } from './clock-rules.ts';
+import { cpuLimitRemedy, hasSlowDisk, isThrottled, throttlingText } from './cpu-rules.ts';
 import { damageFindings } from './damage-rules.ts';
 import { brokersNamed, failedDiskRemedy, partitionsHave, type HealthFinding, type HealthImpact } from './finding.ts';
 import type { PartitionProblems } from './partition-problems.ts';
@@ -17,13 +19,15 @@ export interface HealthFacts extends Omit<HealthSurvey, 'reliableNodes' | 'quoru
 const lowDiskFraction = 0.1;
 /** A disk that rejects writes with this much room has run out of something else than bytes. */
 const roomyFraction = 0.05;
+/** A disk that is this slow is named even if its broker is throttled too. */
+const slowFsyncMs = 250;
 const impacts: readonly HealthImpact[] = ['unavailable', 'degraded', 'warning'];
 
 /** Returns the findings, the most severe first, and symptoms before causes. There are none for a healthy cluster. */
 export function assessHealth(facts: HealthFacts): HealthFinding[] {
   const reports = ownReports(facts);
   const findings = [
-    ...symptomFindings(reports),
+    ...symptomFindings({ reports, hasController: facts.hasController }),
     ...[...connectionLimits(facts)].map(([nodeId, limit]) => connectionFinding(nodeId, limit)),
     ...clockFindings(reports),
     ...addressFindings(facts),
@@ -70,7 +74,8 @@ function connectionLimits(facts: HealthFacts): Map<number, string> {
 
 /** One tenant's leak can use up the connections, so this is only a warning. */
 function connectionFinding(nodeId: number, limit: string): HealthFinding {
-  const remedy = 'find the client that has the connections with `jackdaw client list`, and set max.connections.per.ip';
+  const findLeak = 'find the client that has the connections with `jackdaw client list`, and set max.connections.per.ip';
+  const remedy = /ulimit -n|EMFILE/.test(limit) ? `raise \`ulimit -n\` and restart the broker, or ${findLeak}` : findLeak;
   return {
     kind: 'failing_requests',
     impact: 'warning',
@@ -116,7 +121,7 @@ function* nodeFindings(facts: HealthFacts): Generator<HealthFinding> {
     yield { kind: 'no_controller', impact: 'unavailable', nodeId: null, problem, remedy: 'start the stopped voters' };
   }
   const down = downBrokers(facts);
-  for (const sick of sickBrokers) yield degraded('sick_broker', sick.brokerId, sickBrokerText(sick), sickBrokerRemedy(sick));
+  for (const sick of sickBrokers) yield degraded('sick_broker', sick.brokerId, sickBrokerText(sick), remedyFor(sick, facts));
   for (const id of down) yield degraded('broker_down', id, `broker ${id} is offline`, 'restart it, or reassign its replicas');
   for (const id of offlineControllers ?? []) {
     yield degraded('voter_down', id, `controller ${id} is down`, 'start it, or check its link to the active controller');
@@ -125,8 +130,23 @@ function* nodeFindings(facts: HealthFacts): Generator<HealthFinding> {
     yield degraded('unreachable', id, `broker ${id} does not respond`, 'check its machine, its network and its address');
   }
   for (const id of staleNodes.filter((one) => !sickBrokers.some(({ brokerId }) => brokerId === one))) {
-    yield degraded('stale_metadata', id, `node ${id} has stale metadata`, 'check its disk, and its link to the controller');
+    const remedy = throttlingRemedy(id, facts) ?? 'check its disk, and its link to the controller';
+    yield degraded('stale_metadata', id, `node ${id} has stale metadata`, remedy);
   }
+}
+
+/** The controller sees only that a broker is late, so it blames the disk or a link of one that is throttled. */
+function remedyFor(sick: SickBroker, facts: HealthFacts): string {
+  const isLate = ['disk', 'link', 'silent'].includes(sick.reason);
+  return (isLate ? throttlingRemedy(sick.brokerId, facts) : null) ?? sickBrokerRemedy(sick);
+}
+
+/** Returns null unless the node is throttled and its disks work. */
+function throttlingRemedy(nodeId: number, facts: HealthFacts): string | null {
+  const report = ownReports(facts).find((one) => one.nodeId === nodeId);
+  if (report === undefined || !isThrottled(report) || hasSlowDisk(report, slowFsyncMs)) return null;
+  if (report.directories.some(({ isFull, isFailed }) => isFull || isFailed)) return null;
+  return `${throttlingText([report])}, which makes its disk and its links seem slow: ${cpuLimitRemedy}`;
 }
 
 function diskFindings(nodeId: number, directory: NodeReport['directories'][number]): HealthFinding[] {

@@ -1,9 +1,15 @@
 /** Turns the symptoms that brokers report, such as failing or slow requests, into findings with a likely cause and a remedy. */
 import { ErrorCode, errorName } from '@jackdaw/protocol';
+import { cpuLimitRemedy, hasSlowDisk, isThrottled, throttlingText } from './cpu-rules.ts';
 import { brokersNamed, failedDiskRemedy, utcTime, type HealthFinding } from './finding.ts';
 import type { NodeReport } from './survey.ts';
 
 type Symptom = NodeReport['symptoms'][number];
+
+interface SymptomFacts {
+  readonly reports: readonly NodeReport[];
+  readonly hasController: boolean;
+}
 
 interface Explanation {
   readonly cause: string;
@@ -22,9 +28,13 @@ const explainingShare = 0.2;
 const saturatedPercent = 80;
 const compactionRemedy =
   'raise log.cleaner.io.max.bytes.per.second if it is set, or spread the compacted partitions over more brokers';
+const noController: Explanation = {
+  cause: 'there is no active controller, so brokers that do not respond stay leaders and in-sync replicas',
+  remedy: 'start the stopped voters, or repair the network between them',
+};
 
-export function symptomFindings(reports: readonly NodeReport[]): HealthFinding[] {
-  return reports.flatMap((report) =>
+export function symptomFindings(facts: SymptomFacts): HealthFinding[] {
+  return facts.reports.flatMap((report) =>
     report.symptoms.map((symptom): HealthFinding => {
       const { errorCode, isBrokerFault, sinceMs, durationMs, topics } = symptom;
       const { nodeId } = report;
@@ -32,10 +42,11 @@ export function symptomFindings(reports: readonly NodeReport[]): HealthFinding[]
       if (symptom.operation === 'compaction') {
         const outcome = `has been falling behind since ${utcTime(sinceMs)}`;
         const problem = `compaction on broker ${nodeId} ${outcome}${affected}; ${symptom.cause}`;
-        return { kind: 'compaction_behind', impact: 'warning', nodeId, problem, remedy: compactionRemedy };
+        const remedy = isThrottled(report) ? `${throttlingText([report])}: ${cpuLimitRemedy}` : compactionRemedy;
+        return { kind: 'compaction_behind', impact: 'warning', nodeId, problem, remedy };
       }
       const isSlow = errorCode === ErrorCode.NONE;
-      const { cause, remedy } = explain(symptom, report, reports);
+      const { cause, remedy } = explain(symptom, report, facts);
       const operation = operationNames.get(symptom.operation) ?? `${symptom.operation} requests`;
       const outcome = isSlow ? `taken about ${durationMs} ms` : `failed with ${errorName(errorCode)}`;
       return {
@@ -49,11 +60,11 @@ export function symptomFindings(reports: readonly NodeReport[]): HealthFinding[]
   );
 }
 
-function explain(symptom: Symptom, report: NodeReport, reports: readonly NodeReport[]): Explanation {
+function explain(symptom: Symptom, report: NodeReport, facts: SymptomFacts): Explanation {
   const { errorCode, cause } = symptom;
   const readLog = `read the log of broker ${report.nodeId}`;
   if (cause !== '') return { cause, remedy: `correct that; for details, ${readLog}` };
-  if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REQUEST_TIMED_OUT) return explainDelay(symptom, report, reports);
+  if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REQUEST_TIMED_OUT) return explainDelay(symptom, report, facts);
   if (errorCode === ErrorCode.NOT_ENOUGH_REPLICAS || errorCode === ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND) {
     return { cause: 'too few replicas are in sync', remedy: 'start or repair the brokers that host the other replicas' };
   }
@@ -71,27 +82,36 @@ function explain(symptom: Symptom, report: NodeReport, reports: readonly NodeRep
     const remedy = 'start or repair the brokers that host its replicas';
     return { cause: "a partition of the coordinator's topic may have no leader, or too few in-sync replicas", remedy };
   }
-  return { cause: 'the cause is unknown', remedy: readLog };
+  return facts.hasController ? { cause: 'the cause is unknown', remedy: readLog } : noController;
 }
 
-function explainDelay({ operation, durationMs }: Symptom, report: NodeReport, reports: readonly NodeReport[]): Explanation {
+/** Names every cause that the facts show, because removing only one of them would not end the delay. */
+function explainDelay({ operation, durationMs }: Symptom, report: NodeReport, facts: SymptomFacts): Explanation {
   const limitMs = Math.min(explainingShare * durationMs, 250);
   const isReplicated = operation !== 'read';
-  const slowDisks = (isReplicated ? reports : [report]).filter(({ fsyncMs }) => fsyncMs > 0 && fsyncMs >= limitMs);
+  const involved = isReplicated ? facts.reports : [report];
+  const explanations = isReplicated && !facts.hasController ? [noController] : [];
+  const slowDisks = involved.filter((one) => hasSlowDisk(one, limitMs));
   if (slowDisks.length > 0) {
     const disks = slowDisks.map(({ nodeId, slowestLogDir, fsyncMs }) => `${fsyncMs} ms in ${slowestLogDir} on broker ${nodeId}`);
-    return {
-      cause: `fsyncs take ${disks.join(', and ')}`,
-      remedy: "check the volumes' IOPS and throughput limits, or write less",
-    };
+    const remedy = "check the volumes' IOPS and throughput limits, or write less";
+    explanations.push({ cause: `fsyncs take ${disks.join(', and ')}`, remedy });
   }
-  const lagging = isReplicated ? report.laggingReplicas.filter(({ lagMs }) => lagMs >= limitMs) : [];
-  const followers = lagging.map(({ brokerId }) => brokerId).filter((id) => id !== report.nodeId);
+  const throttled = involved.filter((one) => isThrottled(one, limitMs));
+  // A slow disk makes replicas lag too, and so does a throttled broker at either end of the link.
+  const mayBlameLink = (followerId: number): boolean =>
+    followerId !== report.nodeId && !throttled.some(({ nodeId }) => nodeId === followerId || nodeId === report.nodeId);
+  const lagging = isReplicated && slowDisks.length === 0 ? report.laggingReplicas.filter(({ lagMs }) => lagMs >= limitMs) : [];
+  const followers = lagging.map(({ brokerId }) => brokerId).filter(mayBlameLink);
   if (followers.length > 0) {
     const remedy = `check the network between broker ${report.nodeId} and ${brokersNamed(followers)}`;
-    return { cause: `replication to ${brokersNamed(followers)} lags`, remedy };
+    explanations.push({ cause: `replication to ${brokersNamed(followers)} lags`, remedy });
   }
-  const busy = (isReplicated ? reports : [report]).filter(({ loopBusyPercent }) => loopBusyPercent >= saturatedPercent);
+  if (throttled.length > 0) explanations.push({ cause: throttlingText(throttled), remedy: cpuLimitRemedy });
+  if (explanations.length > 0) {
+    return { cause: explanations.map((one) => one.cause).join('; '), remedy: explanations.map((one) => one.remedy).join('; ') };
+  }
+  const busy = involved.filter(({ loopBusyPercent }) => loopBusyPercent >= saturatedPercent);
   if (busy.length > 0) {
     const cause = `the event loop is saturated on ${brokersNamed(busy.map(({ nodeId }) => nodeId))}`;
     return { cause, remedy: 'give the brokers more CPU time, add brokers, or set client quotas' };

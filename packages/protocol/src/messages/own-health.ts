@@ -82,6 +82,13 @@ export const describeHealthResponse = message(
      */
     handoverMs: tagged(1, int32),
     handoverTimeoutMs: tagged(2, int32),
+    /**
+     * The CPU limit that has throttled the node in the last seconds, the share of the kernel's periods in which it did, and how
+     * much longer an fsync seems to take for that reason. All are 0 without throttling, and before release 0.8.0.
+     */
+    cpuLimitMillicores: tagged(3, int32),
+    cpuThrottledPercent: tagged(4, int16),
+    cpuDelayMs: tagged(5, int32),
   },
 );
 export type DescribeHealthResponse = Body<typeof describeHealthResponse>;

@@ -11,6 +11,7 @@ import type { Maintenance } from '../../core/storage/maintenance.ts';
 import type { SicknessWatch } from '../sickness-watch.ts';
 import { checkAddresses, type AddressCheck } from './address-check.ts';
 import { cleanerSymptoms } from './cleaner-symptom.ts';
+import type { CpuThrottling } from './cpu-throttling.ts';
 import { peerSource, runningNodes, type PeerSourceParts } from './peer-source.ts';
 import type { RequestOutcomes } from './request-outcomes.ts';
 
@@ -19,6 +20,7 @@ export interface HealthMonitorParts extends PeerSourceParts {
   readonly replica: { readonly replicas: Pick<ReplicaManager, 'get'>; readonly tails: Pick<UncommittedTails, 'handoverMs'> };
   readonly sickness: SicknessWatch;
   readonly outcomes: RequestOutcomes;
+  readonly throttling: CpuThrottling;
   readonly maintenance: Pick<Maintenance, 'cleaner'>;
 }
 
@@ -48,6 +50,7 @@ export class HealthMonitor {
       slowestLogDir,
       fsyncMs,
       loopBusyPercent: Math.round(100 * sickness.loopBusyShare),
+      ...this.#parts.throttling.report,
       handoverMs: handoverMs === Infinity ? -1 : Math.min(Math.round(handoverMs), 2 ** 31 - 1),
       handoverTimeoutMs: environment.config.view.number('jackdaw.handover.timeout.ms'),
       laggingReplicas: laggingReplicas.map(({ brokerId, lagMs }) => ({ brokerId, lagMs })),

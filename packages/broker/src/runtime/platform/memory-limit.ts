@@ -1,9 +1,9 @@
 /**
  * The memory that this process may use. Limits on what clients can make the broker hold are fractions of it.
  */
-import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
+import { cgroupsOf, readOrEmpty, type TextReader } from './cgroups.ts';
 
 const smallMemoryBytes = 2 * 1024 ** 3;
 let isMemorySmall = false;
@@ -25,18 +25,15 @@ export function machineMemoryBytes(): number {
  * Returns the lowest memory limit of this process's cgroup and its ancestors. Node reads only the cgroup's own limit, but a
  * systemd slice or a Fargate task sets it on a parent.
  */
-export function cgroupLimitBytes(read: (path: string) => string = readOrEmpty): number {
-  const membership = read('/proc/self/cgroup');
-  const v1Path = /^\d+:(?:\w+,)*memory(?:,\w+)*:(.*)$/m.exec(membership)?.[1];
-  const names = (v1Path ?? /^0::(.*)$/m.exec(membership)?.[1] ?? '').split('/').filter((name) => name !== '');
+export function cgroupLimitBytes(read: TextReader = readOrEmpty): number {
+  const { version, directories } = cgroupsOf('memory', read);
   let limitBytes = Infinity;
-  for (let depth = 0; depth <= names.length; depth++) {
-    const path = ['', ...names.slice(0, depth)].join('/');
+  for (const directory of directories) {
     // In cgroup v1, the hierarchical limit includes the ancestors that a container cannot see.
     const limit =
-      v1Path === undefined
-        ? /^(\d+)/.exec(read(`/sys/fs/cgroup${path}/memory.max`))
-        : /^hierarchical_memory_limit (\d+)/m.exec(read(`/sys/fs/cgroup/memory${path}/memory.stat`));
+      version === 2
+        ? /^(\d+)/.exec(read(`${directory}/memory.max`))
+        : /^hierarchical_memory_limit (\d+)/m.exec(read(`${directory}/memory.stat`));
     limitBytes = Math.min(limitBytes, Number(limit?.[1]) || Infinity);
   }
   return limitBytes;
@@ -58,12 +55,4 @@ export function allowHeapGrowth(percent: number): void {
 
 function dataLimitBytes(): number {
   return Number(/^Max data size\s+(\d+)/m.exec(readOrEmpty('/proc/self/limits'))?.[1] ?? Infinity);
-}
-
-function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }

@@ -15,6 +15,7 @@ import type { ClientSocket, SocketNetwork } from './socket-network.ts';
 import type { Database } from '../database/database.ts';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
 import type { BatchMemory } from './batch-memory.ts';
+import type { CpuLimitReader } from './cgroups.ts';
 import type { LoopWatch } from './loop-watch.ts';
 
 export interface Platform {
@@ -50,6 +51,8 @@ export interface Platform {
   readonly decompressGzip?: (bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost) => Promise<Uint8Array>;
   /** The number of cores that the process may use. One if absent. */
   readonly cores?: number;
+  /** Reads the container's CPU limits. Absent in the simulator, and outside Linux. */
+  readonly cpuLimits?: CpuLimitReader | undefined;
   /** Starts a thread that validates compressed batches. Without it, the event loop validates them all. */
   readonly startValidationWorker?: (listener: ValidationWorkerListener) => ValidationWorker;
   /** The network between clients and brokers. */

@@ -15,6 +15,7 @@ import { createTcpNetwork } from './tcp-network.ts';
 import { openLevelDatabase } from '../database/level-database.ts';
 import { createGrpcNetwork } from '../rpc/grpc-network.ts';
 import { BatchMemory } from './batch-memory.ts';
+import { cpuLimitReader } from './cgroups.ts';
 import { collectGarbage } from './collect-garbage.ts';
 import { descriptorLimit } from './descriptors.ts';
 import { LoopWatch } from './loop-watch.ts';
@@ -59,6 +60,7 @@ export const systemPlatform: Platform = {
   heapLimitBytes: getHeapStatistics().heap_size_limit,
   decompressGzip: decompressGzipAsync,
   cores: availableParallelism(),
+  cpuLimits: process.platform === 'linux' ? cpuLimitReader() : undefined,
   startValidationWorker: startValidationThread,
   sendProgress: (socket) => sendProgress.markOf(socket as Socket),
   sockets: createTcpNetwork(maxDescriptors),

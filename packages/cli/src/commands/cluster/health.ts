@@ -21,7 +21,6 @@ import {
   overdueQueueWarning,
   problemOf,
   quorumRisk,
-  sickBrokerRemedy,
   sickBrokerText,
   type BrokerLimit,
   type BrokerStorage,
@@ -374,7 +373,9 @@ function toSheet(health: Health): Sheet {
       ...(health.controllerId < 0
         ? [`${paint('warn', 'hint:')} no controller responds, so the other facts may be outdated; start the voters`]
         : []),
-      ...health.sickBrokers.map((sick) => `${paint('warn', 'hint:')} broker ${sick.brokerId}: ${sickBrokerRemedy(sick)}`),
+      ...health.findings
+        .filter(({ kind }) => kind === 'sick_broker')
+        .map(({ nodeId, remedy }) => `${paint('warn', 'hint:')} broker ${nodeId}: ${remedy}`),
       ...(health.hasHiddenTopics ? [`${paint('warn', 'warning:')} ${hiddenTopicsWarning}`] : []),
       ...health.brokersToStart.map(
         (id) => `${paint('warn', 'hint:')} start broker ${id}: it has replicas of partitions without a leader`,
