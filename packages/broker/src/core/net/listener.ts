@@ -34,8 +34,8 @@ export interface ListenerOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly handler: ConnectionHandler;
-  /** Called with the reason when a connection is rejected. */
-  readonly onRejected: (remoteAddress: string, reason: string) => void;
+  /** Called with the reason when a connection is rejected. `isFull` is true if the reason applies to every client. */
+  readonly onRejected: (remoteAddress: string, reason: string, isFull?: boolean) => void;
 }
 
 /** How often to check for idle connections. */
@@ -130,7 +130,7 @@ export class Listener {
       port: this.port,
       backlog,
       onSocket: (socket) => this.#onSocket(socket),
-      onAcceptError: (error) => onRejected('-', `accept failed: ${error.message}`),
+      onAcceptError: (error) => onRejected('-', `accept failed: ${error.message}`, true),
     });
     this.#boundPort = server.port;
     // Release the port if the listener was stopped during the bind.
@@ -142,7 +142,7 @@ export class Listener {
     this.#rebinding = this.#rebinding
       .then(() => (this.#isClosed || this.#isSuspended || this.#server !== null ? undefined : this.#bind()))
       .catch((error: unknown) => {
-        this.#options.onRejected('-', `failed to reopen port ${this.port}, will retry: ${errorMessageOf(error)}`);
+        this.#options.onRejected('-', `failed to reopen port ${this.port}, will retry: ${errorMessageOf(error)}`, true);
         this.#options.scheduler.setTimer(rebindBackoffMs, () => this.#rebind());
       });
   }

@@ -105,11 +105,11 @@ export function hasErrors(response: WatchedResponse): boolean {
   return (response.coordinators ?? response.groups ?? none).some(isError);
 }
 
-/** Returns the first failure in the response, or null if it has none. */
-export function findFailure(response: WatchedResponse, context: FailureContext): RequestFailure | null {
+/** Yields every failure in the response, because one topic's error must not hide the broker's fault in another. */
+export function* findFailures(response: WatchedResponse, context: FailureContext): Generator<RequestFailure> {
   for (const result of [response, ...(response.coordinators ?? response.groups ?? none)]) {
     const failure = isError(result) ? classify(result, context, null) : null;
-    if (failure !== null) return failure;
+    if (failure !== null) yield failure;
   }
   const { image } = context;
   for (const { name, topic: topicName, topicId, partitionResponses, partitions } of response.responses ??
@@ -119,10 +119,9 @@ export function findFailure(response: WatchedResponse, context: FailureContext):
       if (!isError(result)) continue;
       const topic = image.topicsById.get(topicId ?? '') ?? image.topicByName(name ?? topicName ?? '');
       const failure = classify(result, context, topic && { topic, partition: result.index ?? result.partitionIndex ?? -1 });
-      if (failure !== null) return failure;
+      if (failure !== null) yield failure;
     }
   }
-  return null;
 }
 
 function isError({ errorCode }: Result): boolean {

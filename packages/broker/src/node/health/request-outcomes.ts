@@ -10,7 +10,7 @@ import { ErrorCode, errorName } from '@jackdaw/protocol';
 import type { CompletedRequest } from '../../api/dispatch/dispatcher.ts';
 import type { RequestContext } from '../../api/dispatch/request-context.ts';
 import type { Notices } from '../../runtime/logging/notices.ts';
-import { findFailure, hasErrors, watchedApis } from './request-failures.ts';
+import { findFailures, hasErrors, watchedApis } from './request-failures.ts';
 import type { Operation, RequestFailure, WatchedRequest, WatchedResponse } from './request-failures.ts';
 import { SustainedProblem, type WindowVerdict } from './sustained-problem.ts';
 
@@ -69,7 +69,7 @@ export class RequestOutcomes {
     return this.#options.clock.monotonicMs() - this.#rejection.atMs < recentRejectionMs ? this.#rejection.reason : '';
   }
 
-  /** Called when `max.connections` rejects a client. A limit for one address affects only that client, so it is not reported. */
+  /** Called when `max.connections` or `ulimit -n` rejects a client. A limit for one address affects only that client. */
   onConnectionsFull(reason: string): void {
     this.#rejection = { reason, atMs: this.#options.clock.monotonicMs() };
   }
@@ -86,12 +86,13 @@ export class RequestOutcomes {
     const request = body as WatchedRequest;
     const delayMs = localMs + remoteMs + this.#loopDelayMs - Math.max(0, request.maxWaitMs ?? 0);
     const isSlow = delayMs >= this.#slowMs;
-    const failure = hasErrors(response as WatchedResponse)
-      ? this.#failureOf(response as WatchedResponse, request, context)
-      : null;
-    // A request that times out before it counts as slow was given too short a timeout by its client.
-    if (failure !== null && (failure.errorCode !== ErrorCode.REQUEST_TIMED_OUT || isSlow)) tracker.onFailure(failure);
-    else tracker.hasRequests = true;
+    tracker.hasRequests = true;
+    if (hasErrors(response as WatchedResponse)) {
+      for (const failure of this.#failuresOf(response as WatchedResponse, request, context)) {
+        // A request that times out before it counts as slow was given too short a timeout by its client.
+        if (failure.errorCode !== ErrorCode.REQUEST_TIMED_OUT || isSlow) tracker.onFailure(failure);
+      }
+    }
     if (api.isTimed && throttleMs === 0) tracker.onDuration(context.connection, delayMs, isSlow);
   }
 
@@ -119,11 +120,15 @@ export class RequestOutcomes {
     if (before.length > 0 || this.#symptoms.length > 0) this.#logChanges(before);
   }
 
-  #failureOf(response: WatchedResponse, request: WatchedRequest, { header, connection }: RequestContext): RequestFailure | null {
+  #failuresOf(
+    response: WatchedResponse,
+    request: WatchedRequest,
+    { header, connection }: RequestContext,
+  ): Iterable<RequestFailure> {
     const { nodeId, image } = this.#options;
     const { listenerName } = connection;
     const creationErrors = this.#creationErrors;
-    return findFailure(response, { nodeId, image: image(), listenerName, apiKey: header.apiKey, request, creationErrors });
+    return findFailures(response, { nodeId, image: image(), listenerName, apiKey: header.apiKey, request, creationErrors });
   }
 
   /** Returns a clause about the full limit that explains the error, or ''. */
@@ -172,7 +177,6 @@ class OperationTracker {
   }
 
   onFailure(failure: RequestFailure): void {
-    this.hasRequests = true;
     this.#failures.add(failure);
     if (failure.isBrokerFault) this.#faults.add(failure);
   }

@@ -56,6 +56,17 @@ async function connectTo(listener: Listener): Promise<Socket> {
   return socket;
 }
 
+test('a rejection for lack of descriptors is reported as one that affects every client', async (context) => {
+  const rejections: string[] = [];
+  const onRejected: ListenerOptions['onRejected'] = (_address, reason, isFull) => rejections.push(`${isFull} ${reason}`);
+  const { listener } = listenerWith({ network: createTcpNetwork(10), onRejected });
+  context.after(() => listener.close());
+  await listener.listen();
+  listener.open();
+  await once(await connectTo(listener), 'close');
+  assert.match(rejections.join(), /^true .*ulimit -n/);
+});
+
 test('a listener binds first, rejects connections until opened, and then serves them', async () => {
   const { listener, refusals, closed } = listenerWith();
   await listener.listen();

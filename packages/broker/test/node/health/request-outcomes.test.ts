@@ -176,6 +176,14 @@ test("a stray fault does not turn one tenant's failures into the broker's", () =
   assert.deepEqual(fixture.run(1, [write(ErrorCode.UNKNOWN_SERVER_ERROR)]), ['write UNKNOWN_SERVER_ERROR t']);
 });
 
+test("an earlier error in a response does not hide the broker's fault", () => {
+  for (const first of [ErrorCode.NOT_ENOUGH_REPLICAS, ErrorCode.REQUEST_TIMED_OUT]) {
+    const partitionResponses = [first, ErrorCode.KAFKA_STORAGE_ERROR].map((errorCode, index) => ({ index, errorCode }));
+    const response = { responses: [{ name: 't', partitionResponses }] };
+    assert.deepEqual(new Fixture().run(20, [{ response }]), ['write KAFKA_STORAGE_ERROR fault t']);
+  }
+});
+
 test('DescribeHealth tells any user which broker responds, and the rest only as the ACLs allow', async () => {
   const report = (mayName: (topic: string) => boolean) => ({ isAuthorized: true, symptoms: ['mine', 'theirs'].filter(mayName) });
   const broker = { nodeId: 7, clusterId: () => 'c', health: () => ({ report }) };
