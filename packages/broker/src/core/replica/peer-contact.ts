@@ -25,6 +25,7 @@ export interface PeerContactOptions {
   readonly lifecycle: () => Pick<BrokerLifecycle, 'lastAckedHeartbeatMs' | 'reportNow'>;
   /** Returns the silence after which the controller replaces a leader. Clients are then better off looking for the new one. */
   readonly maxHoldMs: () => number;
+  /** Called once a hold has lasted `reportAfterMs`, or rejects writes. `onRegained` follows when that hold ends. */
   readonly onLost: () => void;
   readonly onRegained: (durationMs: number) => void;
 }
@@ -47,6 +48,7 @@ interface Hold {
   readonly ended: Promise<void>;
   readonly end: () => void;
   isRejecting: boolean;
+  isReported: boolean;
   /** When the first response came after a long silence, or null. */
   regainedMs: number | null;
 }
@@ -68,6 +70,8 @@ const warmUpPings = 3;
 const remeasureMs = 1_000;
 /** A shorter silence cannot have cost this broker its leaderships. */
 const deposingSilenceMs = 1_000;
+/** Shorter holds are routine on brokers that are busy or throttled, so they are not logged. */
+const reportAfterMs = 1_000;
 
 export class PeerContact {
   readonly #options: PeerContactOptions;
@@ -135,7 +139,7 @@ export class PeerContact {
     if (hold === null) return;
     if (!hold.isRejecting) sometimes('broker: held acks=1 writes resumed');
     hold.end();
-    this.#options.onRegained(this.#options.clock.monotonicMs() - hold.sinceMs);
+    if (hold.isReported) this.#options.onRegained(this.#options.clock.monotonicMs() - hold.sinceMs);
   }
 
   #tick(): void {
@@ -166,9 +170,14 @@ export class PeerContact {
       let end = (): void => undefined;
       const ended = new Promise<void>((resolve) => (end = resolve));
       const silentSinceMs = Math.min(this.#unansweredMs ?? nowMs, nowMs - this.#options.quorumQuietMs());
-      this.#hold = { sinceMs: nowMs, silentSinceMs, ended, end, isRejecting: false, regainedMs: null };
-      this.#options.onLost();
-    } else if (nowMs - this.#hold.sinceMs >= this.#options.maxHoldMs()) reject(this.#hold);
+      this.#hold = { sinceMs: nowMs, silentSinceMs, ended, end, isRejecting: false, isReported: false, regainedMs: null };
+      return;
+    }
+    const hold = this.#hold;
+    if (nowMs - hold.sinceMs >= this.#options.maxHoldMs()) reject(hold);
+    if (hold.isReported || (!hold.isRejecting && nowMs - hold.sinceMs < reportAfterMs)) return;
+    hold.isReported = true;
+    this.#options.onLost();
   }
 
   #maybePing(id: NodeId, nowMs: number): Peer | null {

@@ -212,6 +212,8 @@ async function handleRequest(options: AdminServerOptions, request: IncomingMessa
 
 /** Streams the page with backpressure. */
 async function sendPage(response: ServerResponse, page: PagePiece): Promise<void> {
+  // The scraper may have timed out while the page was being prepared.
+  if (response.destroyed) return;
   response.setTimeout(stuckMs, () => response.destroy());
   try {
     await pipeline(Readable.from(bytesOf(page), { objectMode: true, highWaterMark: 1 }), response);

@@ -29,6 +29,7 @@ class Leader {
   readonly contact: PeerContact;
   readonly writes: WriteAdmission;
   readonly connection = { isClosing: false, closeGracefully: () => void (this.connection.isClosing = true) };
+  readonly logged: string[] = [];
   quorumQuietMs = 0;
   isr = new Set([1, 2, 3]);
   #timers = new Set<{ dueMs: number; callback: () => void }>();
@@ -46,8 +47,8 @@ class Leader {
       quorumQuietMs: () => this.quorumQuietMs,
       lifecycle: () => this.lifecycle,
       maxHoldMs: () => 1_500,
-      onLost: () => undefined,
-      onRegained: () => undefined,
+      onLost: () => void this.logged.push('lost'),
+      onRegained: () => void this.logged.push('regained'),
     });
     this.writes = new WriteAdmission({
       clock: this.clock,
@@ -132,6 +133,20 @@ test('A33: an idle leader acknowledges its first write at once, however long it 
   leader.setPeers('silent');
   await leader.pass(5_000);
   assert.equal(leader.write(), 'acknowledged');
+});
+
+test('a short hold for busy peers is not logged, and a long one is logged once', async () => {
+  const leader = new Leader();
+  await leader.writeFor(500);
+  leader.setPeers(600);
+  assert.ok(((await leader.writeFor(3_000))['held'] ?? 0) > 0);
+  assert.deepEqual(leader.logged, []);
+  leader.setPeers('silent');
+  await leader.writeFor(3_000);
+  leader.setPeers(1);
+  leader.lifecycle.lastAckedHeartbeatMs = Infinity;
+  await leader.writeFor(2_000);
+  assert.deepEqual(leader.logged, ['lost', 'regained']);
 });
 
 const harmless: [string, Behavior, Behavior][] = [

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { test, type TestContext } from 'node:test';
+import { until } from '@jackdaw/harness';
 import { startAdminServerNearby } from '../../../src/web/observability/admin-port.ts';
 import {
   startAdminServer,
@@ -66,6 +67,25 @@ function send(server: AdminServer, path: string, options: RequestOptions = {}): 
     sent.end(body);
   });
 }
+
+test('a scraper that gives up before the page is ready causes no error', async (context) => {
+  const errors: unknown[] = [];
+  let scrapes = 0;
+  const page = async (): Promise<PagePiece> => {
+    if (scrapes++ > 0) return pageOf(['a 2\n']);
+    await once(scraper.end().resume(), 'close');
+    await send(server, '/health/live');
+    isPrepared = true;
+    return pageOf(['a 1\n']);
+  };
+  let isPrepared = false;
+  const server = await start(context, { metrics: { contentType: 'text/plain', page }, onError: (error) => errors.push(error) });
+  const scraper = connect(server.port, server.host);
+  scraper.write('GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  await until('the page is prepared', () => isPrepared);
+  assert.equal((await send(server, '/metrics')).body, 'a 2\n');
+  assert.deepEqual(errors, []);
+});
 
 test('a public request gets no metrics, and only the status of a health check', async (context) => {
   const server = await start(context, {
