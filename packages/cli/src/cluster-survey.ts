@@ -1,4 +1,5 @@
 /** Runs the health survey over the Kafka protocol, and returns a client that reads only from brokers with current metadata. */
+import type { Timer } from '@jackdaw/base';
 import {
   apis,
   BrokerFanOut,
@@ -39,6 +40,12 @@ const probeTimeoutMs = 5_000;
 const lane = 'survey';
 /** An address check waits for peers that are down, so it must not hold up the disk probes. */
 const reportLane = 'health report';
+/** A broker holds a request until it has a controller, which must not block the command's later requests. */
+const controllerLane = 'controller survey';
+/** The controller gets this share of `--timeout`, so that the command has time left to report that there is none. */
+const controllerWaitShare = 1 / 3;
+/** Long enough for an election. */
+const minControllerWaitMs = 3_000;
 
 export async function surveyCluster(anyBroker: Cluster, options: SurveyOptions = {}): Promise<ClusterSurvey> {
   const survey = await surveyOnce(anyBroker, anyBroker, options);
@@ -90,12 +97,12 @@ function kafkaSource(cluster: Cluster, { wantsReports = false }: SurveyOptions):
       const response = await cluster.callNode(id, apis.describeHealth, { wantsAddressCheck: true }, options).catch(() => null);
       return response?.errorCode === 0 ? response : null;
     },
-    quorum: (via) => askController(describeQuorum(limit(cluster, via))),
+    quorum: (via) => askController(limit(cluster, via), describeQuorum),
     members: async (via) => {
       const described = await describeCluster(limit(cluster, via));
       return { ...described, brokers: described.brokers.map((broker) => ({ ...broker, clientAddress: formatAddress(broker) })) };
     },
-    sickBrokers: (via) => askController(describeSickBrokers(limit(cluster, via))),
+    sickBrokers: (via) => askController(limit(cluster, via), describeSickBrokers),
   };
 }
 
@@ -103,14 +110,30 @@ function limit(cluster: Cluster, [first, ...others]: readonly number[]): Cluster
   return first === undefined ? cluster : cluster.limitedTo([first, ...others]);
 }
 
-async function askController<T>(request: Promise<T>): Promise<ControllerResponse<T>> {
+async function askController<T>(
+  cluster: Cluster,
+  query: (cluster: Cluster, options: { lane: string; signal: AbortSignal }) => Promise<T>,
+): Promise<ControllerResponse<T>> {
+  const { deadlineMs, platform } = cluster.options;
+  const waitMs = Math.min(deadlineMs, Math.max(minControllerWaitMs, deadlineMs * controllerWaitShare));
+  const abandoned = new AbortController();
+  let timer: Timer | undefined;
+  const timeout = new Promise<'silent'>((resolve) => {
+    timer = platform.scheduler.setTimer(waitMs, () => {
+      resolve('silent');
+      abandoned.abort();
+      cluster.closeLane(controllerLane);
+    });
+  });
   try {
-    return await request;
+    return await Promise.race([timeout, query(cluster, { lane: controllerLane, signal: abandoned.signal })]);
   } catch (error) {
     const isDenied = error instanceof KafkaError && error.codeName === 'CLUSTER_AUTHORIZATION_FAILED';
     if (isDenied || isUnsupported(error)) return 'unavailable';
     if (error instanceof TimeoutError || error instanceof KafkaError || isRetriable(error)) return 'silent';
     throw error;
+  } finally {
+    timer?.cancel();
   }
 }
 

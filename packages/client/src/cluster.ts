@@ -264,17 +264,17 @@ export class Cluster {
   }
 
   /** Sends one request to any reachable broker. */
-  async callAny<Draft, Body>(api: Api<Draft, Body>, draft: Draft, given: CallOptions = {}): Promise<Body> {
+  async callAny<Draft, Body>(api: Api<Draft, Body>, draft: Draft, given: NodeCallOptions = {}): Promise<Body> {
     const options = this.#marked(given);
     // Leaders and coordinators are always looked up in rotation, because one broker's metadata can stay stale (A26).
     const adminId = /^(Metadata|FindCoordinator)$/.test(apiNameOf(api)) ? undefined : this.#adminBrokerId();
-    if (adminId !== undefined) return this.callNode(adminId, api, draft, { ...options, lane: adminLaneOf(api) });
+    if (adminId !== undefined) return this.callNode(adminId, api, draft, { lane: adminLaneOf(api), ...options });
     if (this.#gate !== undefined && isQuery(api)) {
       return this.#gate(null, (admit) => this.ungated.callAny(api, draft, { ...options, admit }));
     }
     return this.#sendToAny((connection) => connection.call(api, draft, options), {
       isReadOnly: isReadOnly(api),
-      candidates: this.#candidates('main'),
+      candidates: this.#candidates(options.lane ?? 'main'),
     });
   }
 

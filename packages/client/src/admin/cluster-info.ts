@@ -8,7 +8,7 @@ import { expectSuccess, UnsupportedError, type KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
 import { BrokerFanOut } from './broker-fan-out.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
-import type { BrokerFault } from './sick-brokers.ts';
+import type { BrokerFault, ControllerQueryOptions } from './sick-brokers.ts';
 
 export interface ClusterDescription {
   readonly clusterId: string;
@@ -97,9 +97,10 @@ export interface QuorumDescription {
   }[];
 }
 
-export async function describeQuorum(cluster: Cluster): Promise<QuorumDescription> {
+export async function describeQuorum(cluster: Cluster, options: ControllerQueryOptions = {}): Promise<QuorumDescription> {
   const draft = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] };
-  return cluster.retrying(async () => toQuorumDescription(await cluster.callAny(apis.describeQuorum, draft)), {
+  return cluster.retrying(async () => toQuorumDescription(await cluster.callAny(apis.describeQuorum, draft, options)), {
+    ...options,
     what: 'describe the quorum',
   });
 }

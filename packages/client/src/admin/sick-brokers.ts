@@ -3,6 +3,12 @@ import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess } from '../errors.ts';
 
+/** For a query that a broker holds while it has no controller. The signal ends the retries. */
+export interface ControllerQueryOptions {
+  readonly lane?: string;
+  readonly signal?: AbortSignal;
+}
+
 export interface BrokerFault {
   /** `disk`, `link`, `silent`, `slow`, `catching-up` or `operator`. A newer release may add more. */
   readonly reason: string;
@@ -26,14 +32,14 @@ export interface SickBroker extends BrokerFault {
 }
 
 /** Lists the brokers that are sidelined, or that the controller has found to hold up writes. */
-export function describeSickBrokers(cluster: Cluster): Promise<SickBroker[]> {
+export function describeSickBrokers(cluster: Cluster, options: ControllerQueryOptions = {}): Promise<SickBroker[]> {
   return cluster.retrying(
     async () => {
-      const { errorCode, errorMessage, brokers } = await cluster.callAny(apis.describeSickBrokers, {});
+      const { errorCode, errorMessage, brokers } = await cluster.callAny(apis.describeSickBrokers, {}, options);
       expectSuccess(errorCode, errorMessage);
       return brokers.map((broker) => ({ ...broker, readmitInMs: broker.readmitInMs < 0 ? null : broker.readmitInMs }));
     },
-    { what: 'describe the sick brokers' },
+    { ...options, what: 'describe the sick brokers' },
   );
 }
 
