@@ -20,7 +20,7 @@ export {
 } from './ids.ts';
 export { grouped } from './grouped.ts';
 export { endOfJsonScalar, endOfJsonToken, isJsonSpace, JsonByte, jsonSyntaxBytes, skipJsonSpace } from './json-tokens.ts';
-export { formatAmount, type Limit, type LimitUnit } from './limits/limit.ts';
+export { formatAmount, scaledToMemory, type Limit, type LimitUnit } from './limits/limit.ts';
 export { Limits, type LimitsOptions, type LimitUsage } from './limits/limits.ts';
 export { adjustableNames, limitSections, limitTable, type AdjustableName, type PoolName } from './limits/table.ts';
 export { LruMap } from './lru-map.ts';

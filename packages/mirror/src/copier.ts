@@ -6,7 +6,7 @@
  * without a local delay fetches only visible records. One with a delay fetches all of them, and follows the source's visible
  * end. The two kinds need separate fetches, so up to two are in flight per source broker.
  */
-import { assert, errorMessageOf, rethrowIfAssertion, RatePacer, Slices, type Timer } from '@jackdaw/base';
+import { assert, errorMessageOf, rethrowIfAssertion, RatePacer, scaledToMemory, Slices, type Timer } from '@jackdaw/base';
 import { apis, isRetriable, KafkaError, listOffsets, sleepUnlessAborted, type Cluster } from '@jackdaw/client';
 import { CorruptRecordError, ErrorCode, errorName, zeroUuid, type FetchResponse } from '@jackdaw/protocol';
 import { DeletedTopics } from './deleted-topics.ts';
@@ -21,12 +21,14 @@ export interface CopierOptions {
   readonly connect: Connect;
   /** Returns the throttle rate, or null if there is none. */
   readonly bytesPerSecond: () => number | null;
+  /** The broker's memory. A small broker fetches less at a time. */
+  readonly memoryBytes?: number;
   readonly isPaused: () => boolean;
   readonly onCopied: (bytes: number) => void;
 }
 
 const maxWaitMs = 500;
-const maxBytes = 16 * 1024 * 1024;
+const maxFetchBytes = 16 * 1024 * 1024;
 const maxPartitionBytes = 2 * 1024 * 1024;
 /**
  * The maximum number of partitions per fetch, so that a response does not block the event loop. Larger sets are fetched in
@@ -289,6 +291,7 @@ export class Copier {
           ({ partition, readReplica }) =>
             (readReplica ?? cluster.cachedLeaderOf(partition.sourceTopic, partition.partition) ?? leader) !== leader,
         );
+      const maxBytes = scaledToMemory(maxFetchBytes, this.#options.memoryBytes ?? Infinity);
       const most = Math.min(maxBytes, Math.max(minBytesAtOnce, this.#options.bytesPerSecond() ?? maxBytes));
       const { topics, hasIds, copyOf } = requestOf(cluster, prepared, Math.min(most, maxPartitionBytes));
       const sentMs = this.#nowMs();

@@ -33,7 +33,7 @@ interface AdjustableRow extends Row {
   /** The default, or how it follows from the broker's memory. */
   readonly value: number | ((memoryBytes: number) => number);
   /** Adjusts the limit's configured or default value, where it depends on other broker configs. */
-  readonly adjust?: (value: number, setting: SettingReader, defaultValue: number) => number;
+  readonly adjust?: (value: number, setting: SettingReader, defaultValue: number, memoryBytes: number) => number;
 }
 
 export interface PoolLimit extends AdjustableRow {
@@ -81,6 +81,14 @@ export const fixed = (row: Omit<FixedLimit, 'kind'>): FixedLimit => ({ kind: 'fi
  */
 export function divisibleMemory(memoryBytes: number): number {
   return memoryBytes >= 4096 * mebibyte ? memoryBytes : Math.max(memoryBytes / 2, memoryBytes - 512 * mebibyte);
+}
+
+/**
+ * Sizes a cache or a buffer that only makes work faster. A broker with 1 GiB or more gets `fullBytes`, and a smaller one gets
+ * proportionally less, down to a quarter.
+ */
+export function scaledToMemory(fullBytes: number, memoryBytes: number): number {
+  return Math.floor(fullBytes * Math.min(1, Math.max(1 / 4, memoryBytes / (1024 * mebibyte))));
 }
 
 const scales: Partial<Record<LimitUnit, readonly (readonly [size: number, name: string])[]>> = {

@@ -89,7 +89,7 @@ export class Limits {
       const configured = setting(row.key);
       const defaultValue = typeof row.value === 'number' ? row.value : row.value(memoryBytes);
       const value = configured ?? defaultValue;
-      state.value = Math.floor(row.adjust?.(value, setting, defaultValue) ?? value);
+      state.value = Math.floor(row.adjust?.(value, setting, defaultValue, memoryBytes) ?? value);
       state.isConfigured = configured !== null;
     }
   }
@@ -97,6 +97,12 @@ export class Limits {
   /** The configured or default value. Read it each time, because it can change. */
   valueOf(name: AdjustableName): number {
     return this.#stateOf(name).value;
+  }
+
+  /** Returns the size of each memory pool that an operator has set, by key. These pools ignore the shared total. */
+  configuredPools(): Map<string, number> {
+    const pools = [...this.#states.values()].filter(({ isConfigured, totals }) => isConfigured && totals.length > 0);
+    return new Map(pools.map(({ row, value }) => [row.key, value]));
   }
 
   /** Returns the pool's one ledger. */

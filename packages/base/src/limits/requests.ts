@@ -1,6 +1,8 @@
 /** The limits on Kafka requests and responses. */
 import { ceiling, divisibleMemory, fixed, kafka, mebibyte, pool } from './limit.ts';
 
+const defaultRequestBytes = 100 * mebibyte;
+
 export const requestLimits = {
   requestBytes: kafka({
     what: 'size of a request',
@@ -21,14 +23,19 @@ export const requestLimits = {
     value: (memory) => Math.min(Math.max(memory / 4096, 200_000), 2_000_000),
     exceeded: '`INVALID_REQUEST` if the response has a top-level error code; otherwise the connection is closed',
   }),
-  /** Kafka has no limit by default. A pool of this size always fits the largest request. */
+  /**
+   * Kafka has no limit by default. The pool fits the largest request, except on a broker below 500 MiB, which could not survive
+   * that many small ones. A request that exceeds the pool waits until the pool is empty.
+   */
   requestMemory: pool({
     what: 'memory for the requests of all connections',
     unit: 'bytes',
     key: 'queued.max.request.bytes',
     value: (memory) => divisibleMemory(memory) / 5,
-    adjust: (value, setting, defaultValue) =>
-      Math.max(value || defaultValue, setting('socket.request.max.bytes') ?? 100 * mebibyte),
+    adjust: (value, setting, defaultValue, memory) => {
+      const largest = setting('socket.request.max.bytes') ?? defaultRequestBytes;
+      return Math.max(value || defaultValue, largest > defaultRequestBytes ? largest : Math.min(largest, memory / 5));
+    },
     memory: 'buffers',
     guaranteedShare: 1 / 12,
     exceeded: 'connections wait. Those that stall in the middle of a request, or exceed their share, can be closed',

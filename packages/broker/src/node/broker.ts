@@ -21,7 +21,7 @@ import { withCheckedPeers } from '../runtime/rpc/checked-peers.ts';
 import { highWatermark } from '../core/storage/maintenance.ts';
 import { NodeEnvironment } from './environment.ts';
 import { ReadinessDelay } from './readiness-delay.ts';
-import { memoryWarningOf } from '../runtime/platform/broker-limits.ts';
+import { memoryWarningsOf } from '../runtime/platform/broker-limits.ts';
 import { NodeParts } from './parts.ts';
 import type { PortsOptions } from './ports.ts';
 import type { PingRequestMessage } from '../runtime/rpc/messages.ts';
@@ -129,8 +129,7 @@ class RunningNode implements Broker {
   async start(startedMs: number): Promise<void> {
     const { core, services, ports, web, membership, maintenance, ownVote, environment } = this.#parts;
     const { config, platform, log, options } = environment;
-    const memoryWarning = memoryWarningOf(environment.limits, config.view.number('jackdaw.memory.bytes'));
-    if (memoryWarning !== null) log.warn({}, memoryWarning);
+    for (const warning of memoryWarningsOf(environment.limits, config.view)) log.warn({}, warning);
     options.onAssembled?.(services);
     await this.#foreignQuorum.start();
     await ports.open(portsOptions(this.#parts, this.#foreignQuorum));

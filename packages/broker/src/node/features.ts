@@ -379,7 +379,7 @@ function createSchedules(dependencies: FeatureDependencies, copier: RecordCopier
       timers,
       codecs: nodeCodecs,
       copier,
-      recordCache: new RecordCache(),
+      recordCache: new RecordCache(environment.limits.memoryBytes),
       isQueue: (topic) => queues.isQueue(topic),
       image,
       topicConfigs,

@@ -21,6 +21,7 @@ import {
 } from '@jackdaw/metadata';
 import type { BrokerServices } from '../api/dispatch/broker-services.ts';
 import { unusedListenerKeys } from '../runtime/config/unused-listener-keys.ts';
+import { memoryWarningsOf } from '../runtime/platform/broker-limits.ts';
 import type { DesiredPartition } from '../core/replica/partition.ts';
 import { PartitionSweep } from '../core/replica/partition-sweep.ts';
 import type { Handovers } from '../core/replica/handovers.ts';
@@ -109,14 +110,16 @@ export class MetadataPublisher {
 
   #replaceBrokerConfig(image: MetadataImage): void {
     const { broker, onConfigWarning } = this.#options;
+    // The broker has logged these at startup, or after an earlier change.
+    const memoryWarnings = memoryWarningsOf(broker.limits, broker.config.view);
     const warnings = broker.config.view.replaceDynamic({
       dynamicBroker: image.overridesOf(configResourceTypes.broker, String(broker.nodeId)),
       dynamicDefault: image.overridesOf(configResourceTypes.broker, ''),
     });
     broker.limits.refresh();
     const unused = unusedListenerKeys(broker.config.view.layers.dynamicBroker.keys(), broker.config);
-    const logged = this.#configWarnings;
-    this.#configWarnings = new Set([...warnings, ...unused]);
+    const logged = new Set([...this.#configWarnings, ...memoryWarnings]);
+    this.#configWarnings = new Set([...warnings, ...unused, ...memoryWarningsOf(broker.limits, broker.config.view)]);
     for (const warning of this.#configWarnings) if (!logged.has(warning)) onConfigWarning(warning);
     // The set of cordoned log directories may have changed.
     broker.lifecycle.onDirectoriesChanged();

@@ -437,7 +437,7 @@ export class NodeParts {
         checkNewPartitions: (topicName) => this.features.checkNewPartitions(topicName),
       },
       ...clientLimits(environment, image),
-      readAhead: new ReadAhead(timers),
+      readAhead: new ReadAhead(timers, environment.limits.memoryBytes),
       timestampSearches: new TimestampSearches({
         loop: platform,
         largeBatches: appendQueues.largeBatches,

@@ -73,7 +73,7 @@ export interface CompactionOptions {
    * must resolve promptly once `isWanted` returns false.
    */
   readonly throttle: (bytes: number, isWanted: () => boolean, busyMs: number) => Promise<void>;
-  /** Resolves when memory for batches is available. It is awaited after each slice that decompressed several megabytes. */
+  /** Resolves when memory is available. It is awaited at the start, and after each slice that decompressed several megabytes. */
   readonly waitForMemory?: (() => Promise<void>) | undefined;
   /** Polled during the compaction. Returning false cancels it. */
   readonly shouldContinue: () => boolean;
@@ -188,6 +188,9 @@ class Compaction {
       return bytesAfter === null ? interrupted : { kind: 'compacted', bytesBefore, bytesAfter, mappedKeys: 0 };
     }
     const start = this.#mappedEnd;
+    // The offset maps of earlier compactions may not have been collected yet.
+    await this.#options.waitForMemory?.();
+    this.#abortIfOver();
     const blockingRecords = await this.#buildOffsetMap(this.#options.maxKeys);
     // Compaction advances by whole batches. If not even the first one fits into the offset map, retry with a larger map.
     if (this.#mappedEnd === start && blockingRecords > 0) await this.#buildOffsetMap(Math.min(blockingRecords, maxBatchKeys));

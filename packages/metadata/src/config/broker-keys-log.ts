@@ -35,7 +35,8 @@ log.cleaner.backoff.ms long 15000 >=0 cluster medium
   How long the log cleaner sleeps when no log needs compaction. After a compaction, it sleeps for at most a second.
 log.cleaner.dedupe.buffer.size long 134217728 - cluster medium
   Maximum memory for the key map of one compaction, at 32 bytes per key. A log with more dirty keys is compacted in several
-  passes. A single batch with more keys gets a larger map, of up to the default size.
+  passes. Unless you set it, a broker with less than 1 GiB of memory uses less: 16 MiB at 256 MiB, and 32 MiB at 512 MiB. A
+  single batch with more keys gets a larger map, of up to 128 MiB.
 log.cleaner.delete.retention.ms long 86400000 >=0 cluster medium
   Default for the topic config delete.retention.ms.
 log.cleaner.enable boolean true - ro medium

@@ -5,11 +5,11 @@
  * Prefetched data is as good as a fresh read, unless the log has since been truncated or the consumer may not see all of it. In
  * those cases it is dropped.
  */
-import { buggify, sometimes, type Timer, type Timers } from '@jackdaw/base';
+import { buggify, scaledToMemory, sometimes, type Timer, type Timers } from '@jackdaw/base';
 import type { PartitionLog, ReadOptions, ReadResult } from '@jackdaw/log';
 
-/** The maximum number of outstanding prefetches. Further consumers read from disk on demand. */
-const maxReads = 8;
+/** The memory for outstanding prefetches on a large broker. Further consumers read from disk on demand. */
+const maxTotalBytes = 8 << 20;
 /** Larger fetches are not prefetched, which bounds the memory. */
 const maxBytes = 1 << 20;
 /**
@@ -37,9 +37,11 @@ interface Prefetch {
 export class ReadAhead {
   readonly #timers: Timers;
   readonly #reads = new Set<Prefetch>();
+  readonly #maxReads: number;
 
-  constructor(timers: Timers) {
+  constructor(timers: Timers, memoryBytes = Infinity) {
     this.#timers = timers;
+    this.#maxReads = Math.floor(scaledToMemory(maxTotalBytes, memoryBytes) / maxBytes);
   }
 
   /** Like `log.read`, but uses prefetched data if there is any. */
@@ -79,7 +81,7 @@ export class ReadAhead {
   #prefetchNext(log: ReadableLog, read: Data, options: ReadOptions): void {
     const { nextOffset } = read;
     if (!isLong(read) || nextOffset >= options.maxOffset) return;
-    if (options.maxBytes > maxBytes || this.#reads.size >= maxReads) return;
+    if (options.maxBytes > maxBytes || this.#reads.size >= this.#maxReads) return;
     const { truncations } = log;
     const next = { ...options, fetchOffset: nextOffset, minOneBatch: false };
     const result = log.read(next);

@@ -7,7 +7,8 @@ import { dirname } from 'node:path';
 import { Slices, type Offset } from '@jackdaw/base';
 import { bytesPerKey, type CompactionResult, type PartitionLog } from '@jackdaw/log';
 import { isInternalTopic } from '@jackdaw/metadata';
-import type { Platform } from '../../runtime/platform/platform.ts';
+import { dedupeBufferBytes } from '../../runtime/platform/broker-limits.ts';
+import { memoryLimitOf, type Platform } from '../../runtime/platform/platform.ts';
 import { CleanerBacklog } from './cleaner-backlog.ts';
 import { CleanerPacer } from './cleaner-pacer.ts';
 import type { MaintainedBroker } from './maintained-broker.ts';
@@ -21,7 +22,7 @@ export interface CleanerEvents {
 
 export interface LogCleanerOptions {
   readonly broker: MaintainedBroker;
-  readonly platform: Pick<Platform, 'random' | 'loop' | 'batchMemory'>;
+  readonly platform: Pick<Platform, 'random' | 'loop' | 'batchMemory' | 'memoryLimitBytes'>;
   readonly events: CleanerEvents;
   /** Returns false when the broker is stopping, which aborts a compaction in progress. */
   readonly shouldContinue: () => boolean;
@@ -32,7 +33,7 @@ export class RoundStats {
   bytesBefore = 0;
   bytesAfter = 0;
   maxDurationMs = 0;
-  /** The fraction of `log.cleaner.dedupe.buffer.size` that was used. */
+  /** The fraction of the key map's capacity that was used. */
   maxBufferUtilization = 0;
 }
 
@@ -83,7 +84,7 @@ export class LogCleaner {
     if (!config.view.boolean('log.cleaner.enable')) return;
     this.#hasCompacted = false;
     this.#lastRunMs = clock.monotonicMs();
-    const maxKeys = Math.max(1, Math.floor(config.view.number('log.cleaner.dedupe.buffer.size') / bytesPerKey));
+    const maxKeys = Math.max(1, Math.floor(dedupeBufferBytes(config.view, memoryLimitOf(platform)) / bytesPerKey));
     const pacer = new CleanerPacer(broker, this.backlog, () => platform.loop?.usage() ?? { busyMs: 0, cpuMs: 0 });
     await logManager.runCompaction({
       codecs,

@@ -4,7 +4,7 @@
  * Small extents share a bundle, so the number of PUTs follows the bytes and not the partitions. A large extent gets its own,
  * which can be deleted as soon as retention has passed it.
  */
-import { Slices } from '@jackdaw/base';
+import { scaledToMemory, Slices } from '@jackdaw/base';
 import type { ReadBuffers } from '@jackdaw/log';
 import {
   batchBaseOffset,
@@ -64,7 +64,9 @@ export async function uploadRanges(context: UploadContext, request: UploadBackup
   const { broker, folder } = context;
   const slices = new Slices('backup', broker);
   const copies: CopiedRange[] = [];
-  let leftBytes = request.maxBytes;
+  // A round requests what is left again, so a small broker may upload less at a time. A repack needs its whole range.
+  const affordableBytes = Math.max(2 * largeExtentBytes, scaledToMemory(maxBundleBytes, broker.limits.memoryBytes));
+  let leftBytes = context.round === null ? request.maxBytes : Math.min(request.maxBytes, affordableBytes);
   for (const range of request.ranges) {
     if (leftBytes <= 0) break;
     const copy = await copyRange(context, range, leftBytes, slices);

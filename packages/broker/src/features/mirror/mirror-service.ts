@@ -24,6 +24,7 @@ import {
 } from '@jackdaw/mirror';
 import { ErrorCode, mirrorTopicStates, type DescribeMirrorsRequest, type DescribeMirrorsResponse } from '@jackdaw/protocol';
 import type { AppendCheck } from '../../core/append/append-check.ts';
+import { memoryLimitOf } from '../../runtime/platform/platform.ts';
 import type { BrokerFeature, DeletionLimit, RequestedDeletion } from '../host/broker-feature.ts';
 import { LeaderTasks, type Leadership, type LeaderTask } from '../host/leader-tasks.ts';
 import type { FeatureMetrics } from '../../runtime/metrics/family.ts';
@@ -199,6 +200,7 @@ export class MirrorService implements BrokerFeature {
       host: this.#host,
       connect: () => this.#connect(name),
       bytesPerSecond: () => this.#mirrors.get(name)?.definition.bytesPerSecond ?? null,
+      memoryBytes: memoryLimitOf(this.#broker.platform),
       isPaused: () => this.#mirrors.get(name)?.definition.isPaused ?? true,
       onCopied: (bytes) => this.#copiedBytes.set(name, (this.#copiedBytes.get(name) ?? 0) + bytes),
     });

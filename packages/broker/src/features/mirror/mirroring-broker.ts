@@ -13,7 +13,7 @@ import type { ShareStateClient } from '../../core/share-state/share-state-client
 export interface MirroringBroker {
   readonly nodeId: NodeId;
   readonly config: BrokerConfig;
-  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'random' | 'connect'>;
+  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'random' | 'connect' | 'memoryLimitBytes'>;
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   /** Returns a controller client whose changes the audit trail attributes to the mirror. */

@@ -1,5 +1,5 @@
 /** Keeps the records of recently started delivery rounds, so that sending them does not read the log again. */
-import type { Offset } from '@jackdaw/base';
+import { scaledToMemory, type Offset } from '@jackdaw/base';
 import { sizeOf, type StoredRecord } from '@jackdaw/schedule';
 
 const maxCachedBytes = 16 * 1024 * 1024;
@@ -13,17 +13,22 @@ export function memoryOf(record: StoredRecord): number {
 /** One cache serves all partitions of a broker. Each owner has one entry, and the oldest entries are evicted first. */
 export class RecordCache {
   readonly #entries = new Map<symbol, { readonly records: Map<Offset, StoredRecord>; readonly bytes: number }>();
+  readonly #maxBytes: number;
   #bytes = 0;
+
+  constructor(memoryBytes: number) {
+    this.#maxBytes = scaledToMemory(maxCachedBytes, memoryBytes);
+  }
 
   put(owner: symbol, records: ReadonlyMap<Offset, StoredRecord>): void {
     this.#delete(owner);
     let bytes = 0;
     for (const record of records.values()) bytes += memoryOf(record);
-    if (bytes > maxCachedBytes) return;
+    if (bytes > this.#maxBytes) return;
     this.#entries.set(owner, { records: new Map(records), bytes });
     this.#bytes += bytes;
     for (const oldest of this.#entries.keys()) {
-      if (this.#bytes <= maxCachedBytes) break;
+      if (this.#bytes <= this.#maxBytes) break;
       this.#delete(oldest);
     }
   }

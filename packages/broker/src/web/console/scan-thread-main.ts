@@ -23,6 +23,11 @@ export interface ScanResult {
   readonly busyMs: number;
 }
 
+export interface ScanMessage extends ScanRequest {
+  /** `BatchMemory` does not see this thread's buffers, so the thread collects its garbage when they exceed this size. */
+  readonly maxUncollectedBytes: number;
+}
+
 installNodeRsCrc32c();
 const scanner = new Scanner(nodeCodecs, release, decode, () => performance.now(), compileExpression);
 const converter = new DataConverter('full');
@@ -30,15 +35,13 @@ const { port1: nowhere, port2: closed } = new MessageChannel();
 closed.close();
 /** Smaller buffers are left to the garbage collector. */
 const largeBytes = 64 * 1024;
-/** `BatchMemory` does not see this thread's buffers, so the thread collects its garbage when they exceed this size. */
-const maxUncollectedBytes = 64 * 1024 * 1024;
 
-parentPort?.on('message', (request: ScanRequest) => {
+parentPort?.on('message', (request: ScanMessage) => {
   const beganMs = processorMs();
   const result = runScan(request);
   parentPort?.postMessage({ ...result, busyMs: processorMs() - beganMs } satisfies ScanResult);
   for (const { bytes } of request.parts) release(bytes);
-  if (getHeapStatistics().external_memory > maxUncollectedBytes) collectGarbage('full');
+  if (getHeapStatistics().external_memory > request.maxUncollectedBytes) collectGarbage('full');
 });
 
 function decode(frame: SchemaFrame, registered: object): Uint8Array | null {

@@ -5,35 +5,38 @@
  * One thread serves all users, who share its time equally. It idles after each request, so searches use at most a quarter of a
  * core.
  */
-import type { Clock, Timers } from '@jackdaw/base';
+import { scaledToMemory, type Clock, type Timers } from '@jackdaw/base';
 import type { ScannedPart, ScanRequest } from '@jackdaw/console';
 import { ApiError } from '@jackdaw/http';
 import { TaskThread } from '../../runtime/platform/task-thread.ts';
-import type { ScanResult } from './scan-thread-main.ts';
+import type { ScanMessage, ScanResult } from './scan-thread-main.ts';
 
 export interface ScanThreadOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   /** The timeout for one request. Defaults to 10 s. */
   readonly timeoutMs?: number;
+  /** The broker's memory. */
+  readonly memoryBytes?: number;
 }
 
 const program = new URL('../../../scan-thread.cjs', import.meta.url);
 /** After each request, the thread idles for this multiple of the CPU time that it used. */
 const restFactor = 3;
 const defaultTimeoutMs = 10_000;
+const maxUncollectedBytes = 64 * 1024 * 1024;
 const errorCodes = { 400: 'BAD_REQUEST', 422: 'MESSAGE_TOO_LARGE', 500: 'CORRUPT_MESSAGE' } as const;
 
 export class ScanThread {
   readonly #thread: TaskThread<ScanRequest, ScanResult>;
 
-  constructor({ timeoutMs = defaultTimeoutMs, clock, timers }: ScanThreadOptions) {
+  constructor({ timeoutMs = defaultTimeoutMs, memoryBytes = Infinity, clock, timers }: ScanThreadOptions) {
     this.#thread = new TaskThread({
       clock,
       timers,
       program,
       timeoutMs,
-      pack: withCopiedBatches,
+      pack: (request) => withCopiedBatches({ ...request, maxUncollectedBytes: scaledToMemory(maxUncollectedBytes, memoryBytes) }),
       restMs: ({ busyMs }) => busyMs * restFactor,
       tooLong: (request) => tooLong(request, timeoutMs),
       failed: ({ message }) => new ApiError(500, 'UNKNOWN_SERVER_ERROR', `failed to scan the records: ${message}`),
@@ -53,7 +56,7 @@ export class ScanThread {
 }
 
 /** Copies each batch so that it can be transferred to the worker. The originals are views into a shared response buffer. */
-function withCopiedBatches(request: ScanRequest): { readonly message: ScanRequest; readonly transfer: readonly ArrayBuffer[] } {
+function withCopiedBatches(request: ScanMessage): { readonly message: ScanMessage; readonly transfer: readonly ArrayBuffer[] } {
   const parts = request.parts.map((part) => ({ ...part, bytes: new Uint8Array(part.bytes) }));
   return { message: { ...request, parts }, transfer: parts.map(({ bytes }) => bytes.buffer) };
 }

@@ -114,6 +114,13 @@ test('at most eight prefetched reads are held, and their memory is released afte
   assert.deepEqual(log.reads, [0, 10, 10]);
 });
 
+test('a broker with 256 MiB reads ahead for two consumers', async () => {
+  const ahead = new ReadAhead(handTimers(), 256 * mib);
+  const logs = Array.from({ length: 4 }, () => fileLog());
+  for (const log of logs) await ahead.read(log, options);
+  assert.equal(logs.filter(({ reads }) => reads.length === 2).length, 2);
+});
+
 test('there is no read-ahead at the log end, for in-memory data, or for small or large requests', async () => {
   const ahead = new ReadAhead(handTimers());
   const cases = [{ maxOffset: 10 }, { maxBytes: 200 << 10 }, { maxBytes: 2 * mib }];

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { nodeCodecs } from '@jackdaw/codecs';
 import { alterConfigs, apis, createAcls } from '@jackdaw/client';
+import { bytesPerKey } from '@jackdaw/log';
 import { CorruptCompressedError, codecGzip, encodeBatch, ErrorCode } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
 import { LogCleaner } from '../../../src/core/storage/log-cleaner.ts';
@@ -42,6 +43,14 @@ test('the metrics describe the last round', async (context) => {
   assert.deepEqual([await metric('recopy_percent'), await metric('max_buffer_utilization_percent')], [25, 25]);
   assert.ok((await metric('max_clean_time_secs')) > 0);
   assert.deepEqual([await metric('max_dirty_percent'), await metric('uncleanable_partitions_count')], [0, 0]);
+});
+
+test('a broker with 256 MiB compacts with a key map of 16 MiB', async (context) => {
+  const { cluster, cleaner, fillSegments } = await start(context, { 'jackdaw.memory.bytes': String(256 << 20) });
+  await cluster.createTopic('state', { partitions: 1, configs });
+  await fillSegments('state', 2);
+  await cluster.waitFor('the compaction', () => Promise.resolve(cleaner.lastRound.bytesBefore > 0));
+  assert.equal(bytesPerKey / cleaner.lastRound.maxBufferUtilization, 16 << 20);
 });
 
 for (const [key, mistake, remedy] of [

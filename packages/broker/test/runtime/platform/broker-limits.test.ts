@@ -1,9 +1,9 @@
 /** Tests how a broker's limits follow from its memory and its configs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ManualClock, type Limits } from '@jackdaw/base';
+import { ManualClock, scaledToMemory, type Limits } from '@jackdaw/base';
 import { ConfigView } from '@jackdaw/metadata';
-import { limitsOf, memoryWarningOf } from '../../../src/runtime/platform/broker-limits.ts';
+import { dedupeBufferBytes, limitsOf, memoryWarningsOf } from '../../../src/runtime/platform/broker-limits.ts';
 
 const mebibyte = 1024 * 1024;
 
@@ -32,9 +32,52 @@ test('queued.max.request.bytes=0 means the default, and no value is below the si
   assert.deepEqual([sizeOf(0), sizeOf(1), sizeOf(200)], [1_024, 100, 200]);
 });
 
+function warningsOf(memory: number, configs: Record<string, number> = {}): string {
+  const view = new ConfigView(new Map(Object.entries(configs).map(([key, value]) => [key, String(value)])));
+  return memoryWarningsOf(limitsOf(view, { clock: new ManualClock(), memoryLimitBytes: memory * mebibyte }), view).join('\n');
+}
+
 test('a broker warns if its memory is too small, or too small for its batch ceiling', () => {
-  assert.equal(memoryWarningOf(limitsWith(256)), null);
-  assert.match(memoryWarningOf(limitsWith(256), 512 * mebibyte) ?? '', /256 MiB.*jackdaw\.memory\.bytes is 512 MiB/);
-  assert.match(memoryWarningOf(limitsWith(200)) ?? '', /200 MiB.*at least 256 MiB/);
-  assert.match(memoryWarningOf(limitsWith(1_024, { 'jackdaw.max.batch.bytes': 200 })) ?? '', /1 GiB.*can need 2 GiB/);
+  assert.equal(warningsOf(256), '');
+  assert.match(warningsOf(256, { 'jackdaw.memory.bytes': 512 * mebibyte }), /256 MiB.*jackdaw\.memory\.bytes is 512 MiB/);
+  assert.match(warningsOf(200), /200 MiB.*at least 256 MiB/);
+  assert.match(warningsOf(1_024, { 'jackdaw.max.batch.bytes': 200 * mebibyte }), /1 GiB.*can need 2 GiB/);
+});
+
+test('a setting or a feature that cannot fit causes a warning with the memory that it needs', () => {
+  const cases: [Record<string, number>, RegExp][] = [
+    [
+      { 'log.cleaner.dedupe.buffer.size': 128 * mebibyte },
+      /can need 288 MiB with log\.cleaner\.dedupe\.buffer\.size \(128 MiB\)/,
+    ],
+    [{ 'jackdaw.validation.threads': 4 }, /can need 288 MiB with jackdaw\.validation\.threads/],
+    [{ 'jackdaw.coordinator.max.bytes': 64 * mebibyte, 'jackdaw.dedup.max.bytes': 64 * mebibyte }, /288 MiB.*coordinator.*dedup/],
+    [{ 'schema.registry.port': 8081 }, /needs 512 MiB to serve the schema registry/],
+  ];
+  for (const [configs, expected] of cases) {
+    assert.match(warningsOf(256, configs), expected);
+    assert.equal(warningsOf(512, configs), '');
+  }
+});
+
+test("the cleaner's map, the request pool and the caches shrink on a small broker, and keep their size from 1 GiB on", () => {
+  const sizesOf = (bytesOf: (memoryBytes: number) => number): number[] =>
+    [256, 512, 1_024, 16_384].map((memory) => Math.floor(bytesOf(memory * mebibyte) / mebibyte));
+  const explicit = new ConfigView(new Map([['log.cleaner.dedupe.buffer.size', String(128 * mebibyte)]]));
+  assert.deepEqual(
+    sizesOf((bytes) => dedupeBufferBytes(new ConfigView(new Map()), bytes)),
+    [16, 32, 128, 128],
+  );
+  assert.deepEqual(
+    sizesOf((bytes) => dedupeBufferBytes(explicit, bytes)),
+    [128, 128, 128, 128],
+  );
+  assert.deepEqual(
+    sizesOf((bytes) => limitsWith(bytes / mebibyte).valueOf('requestMemory')),
+    [51, 100, 102, 3_276],
+  );
+  assert.deepEqual(
+    sizesOf((bytes) => scaledToMemory(16 * mebibyte, bytes)),
+    [4, 8, 16, 16],
+  );
 });
