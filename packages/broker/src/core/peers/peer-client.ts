@@ -120,8 +120,9 @@ export class PeerClient {
     if (known !== undefined && known.address === address) return known;
     if (known !== undefined) this.#drop(brokerId, "the broker's address has changed");
     if (address === undefined) return null;
-    const { rpc, timers } = this.#options;
-    const peer: Peer = { address, channel: rpc.channel(address, 'control'), calls: new PendingCalls(timers), stream: null };
+    const { rpc, timers, clusterId } = this.#options;
+    const channel = rpc.channel(address, 'control', { clusterId: clusterId(), nodeId: brokerId });
+    const peer: Peer = { address, channel, calls: new PendingCalls(timers), stream: null };
     this.#peers.set(brokerId, peer);
     return peer;
   }

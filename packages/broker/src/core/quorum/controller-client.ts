@@ -233,7 +233,8 @@ export class ControllerClient {
     const known = this.#channels.get(controllerId);
     if (known?.address === address) return known.channel;
     known?.channel.close();
-    const channel = this.#options.rpc.channel(address, 'control');
+    const { rpc, clusterId } = this.#options;
+    const channel = rpc.channel(address, 'control', { clusterId: clusterId(), nodeId: controllerId });
     this.#channels.set(controllerId, { address, channel });
     return channel;
   }

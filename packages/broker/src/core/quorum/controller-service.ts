@@ -184,15 +184,15 @@ export class ControllerService {
     const { nodeId, registeredProcess, voterAddresses } = this.#options;
     const controllers = [...voterAddresses()].filter(([id]) => id !== nodeId && registeredProcess(id) === undefined);
     const known = await Promise.all(
-      controllers.map(async ([id, address]) => ({ id, features: await this.#featuresAt(address) })),
+      controllers.map(async ([id, address]) => ({ id, features: await this.#featuresOf(id, address) })),
     );
     return checkControllerFeatures(request, known);
   }
 
   /** Returns the node's supported features, or null if it does not respond. */
-  async #featuresAt(address: string): Promise<readonly BrokerFeature[] | null> {
+  async #featuresOf(id: NodeId, address: string): Promise<readonly BrokerFeature[] | null> {
     const result = await this.#ping(address);
-    return result === 'refused' || result === 'failed' ? null : (result.features ?? []);
+    return typeof result === 'string' || result.nodeId !== id ? null : (result.features ?? []);
   }
 
   /** Ends all streams when this node loses leadership, so that brokers look for the new controller. */

@@ -57,8 +57,8 @@ export class GenerationFence {
   outgoing(rpc: RpcNetwork): RpcNetwork {
     return {
       serve: (host, port, handlers) => rpc.serve(host, port, handlers),
-      channel: (address, kind): RpcChannel => {
-        const channel = rpc.channel(address, kind);
+      channel: (address, kind, expected): RpcChannel => {
+        const channel = rpc.channel(address, kind, expected);
         return {
           open: (method, headers, events) => this.#open(channel, method, headers, events),
           call: (method, request, timeoutMs) => channel.call(method, request, timeoutMs),

@@ -4,11 +4,14 @@
  * Voters can change, so a node that was offline for long may know none of the current ones. After some time without a leader,
  * it therefore asks every node that it knows for the current voters. That includes a node with an empty log, whose configured
  * voters may be out of date.
+ *
+ * That search can find a voter at another node's host name, while DNS is out of date. So an address that is neither in the log
+ * nor in the configuration is checked again for as long as it is in use.
  */
 import { sometimes, type NodeId, type Timer, type Timers } from '@jackdaw/base';
 import { votingIds, type Voters } from '@jackdaw/raft';
 import { addressText, type VoterConfig } from '../../runtime/config/endpoints.ts';
-import type { QuorumView } from '../../runtime/rpc/messages.ts';
+import type { PingResponseMessage, QuorumView } from '../../runtime/rpc/messages.ts';
 import type { RpcNetwork } from '../../runtime/rpc/rpc-network.ts';
 import { pingNode } from './ping-node.ts';
 import type { QuorumDriver } from './quorum-driver.ts';
@@ -32,6 +35,7 @@ export interface QuorumMembersOptions {
 }
 
 const searchIntervalMs = 1_000;
+const recheckIntervalMs = 1_000;
 const pingTimeoutMs = 500;
 
 export class QuorumMembers {
@@ -49,6 +53,7 @@ export class QuorumMembers {
   #transport: RaftTransport | null = null;
   #quorum: QuorumDriver | null = null;
   #timer: Timer | null = null;
+  #recheckTimer: Timer | null = null;
   #isSearching = false;
   /** Whether this node has asked other nodes for the current voters since it last knew a leader. */
   #hasSearched = false;
@@ -91,6 +96,7 @@ export class QuorumMembers {
   onReached(id: NodeId, address: string): void {
     this.#reached.set(id, address);
     if (this.#addresses.has(id)) this.#addresses.set(id, address);
+    this.#scheduleRecheck();
   }
 
   /** Returns a node's candidate addresses, the most likely first. */
@@ -124,6 +130,7 @@ export class QuorumMembers {
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
+    this.#recheckTimer?.cancel();
   }
 
   #updateAddresses(): void {
@@ -137,6 +144,34 @@ export class QuorumMembers {
       this.#addresses.set(id, addresses.includes(reached) ? reached : (addresses[0] ?? ''));
     }
     this.#transport?.connectTo(new Map([...candidates].filter(([id]) => id !== nodeId)));
+    this.#scheduleRecheck();
+  }
+
+  /** Returns the nodes that are addressed at an alias: an address that a search has found, although they have a better one. */
+  #aliases(): [NodeId, string][] {
+    const isConfigured = (id: NodeId, address: string): boolean =>
+      this.#options.configured.some((voter) => voter.id === id && addressText(voter) === address);
+    return [...this.#addresses].filter(([id, address]) => address !== this.addressesOf(id)[0] && !isConfigured(id, address));
+  }
+
+  #scheduleRecheck(): void {
+    if (this.#recheckTimer !== null || this.#isClosed || this.#aliases().length === 0) return;
+    this.#recheckTimer = this.#options.timers.setTimer(recheckIntervalMs, () => {
+      void Promise.all(this.#aliases().map(([id, alias]) => this.#recheck(id, alias))).then(() => {
+        this.#recheckTimer = null;
+        if (!this.#isClosed) this.#updateAddresses();
+      });
+    });
+  }
+
+  /**
+   * Replaces an alias that no longer leads to its node. The Raft stream that was opened to it still works, but new connections
+   * would fail.
+   */
+  async #recheck(id: NodeId, alias: string): Promise<void> {
+    for (const address of new Set([alias, ...this.addressesOf(id)])) {
+      if ((await this.#query(address))?.nodeId === id) return void this.#reached.set(id, address);
+    }
   }
 
   /**
@@ -171,11 +206,11 @@ export class QuorumMembers {
   async #search(): Promise<void> {
     const { bootstrapServers } = this.#options;
     const addresses = new Set([...[...this.#candidateAddresses.values()].flat(), ...bootstrapServers]);
-    const views = await Promise.all([...addresses].map((address) => this.#query(address)));
+    const responses = await Promise.all([...addresses].map((address) => this.#query(address)));
     if (this.#isClosed) return;
     const ownCommitIndex = this.#quorum?.status.commitIndex ?? 0;
     let newest: QuorumView | null = null;
-    for (const view of views) {
+    for (const view of responses.map((response) => response?.quorum ?? null)) {
       if (view !== null && view.commitIndex > (newest?.commitIndex ?? ownCommitIndex)) newest = view;
     }
     if (newest !== null) {
@@ -186,12 +221,12 @@ export class QuorumMembers {
   }
 
   /** Pings an address for its view of the quorum, and records which node responded there. */
-  async #query(address: string): Promise<QuorumView | null> {
+  async #query(address: string): Promise<PingResponseMessage | null> {
     const { rpc, clusterId } = this.#options;
     const response = await pingNode(rpc, address, { clusterId: clusterId(), timeoutMs: pingTimeoutMs });
     if (response === 'refused' || response === 'failed' || response.clusterId !== clusterId()) return null;
     this.#met.set(response.nodeId, address);
-    return response.quorum ?? null;
+    return response;
   }
 
   #onFound({ voters }: QuorumView): void {

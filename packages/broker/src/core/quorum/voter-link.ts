@@ -121,8 +121,8 @@ export class VoterLink {
   #connect(): void {
     this.#timer = null;
     if (this.#isClosed) return;
-    const { rpc, headers, onFrame } = this.#options;
-    this.#channel ??= rpc.channel(this.#address, 'control');
+    const { rpc, id, clusterId, headers, onFrame } = this.#options;
+    this.#channel ??= rpc.channel(this.#address, 'control', { clusterId: clusterId(), nodeId: id });
     const stream = this.#channel.open(rpcMethods.raftLink, headers(), {
       onOpen: () => {
         if (this.#stream === stream) void this.#onOpen(stream);

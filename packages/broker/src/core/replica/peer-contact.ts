@@ -209,8 +209,9 @@ export class PeerContact {
     if (this.#isClosed) return;
     if (response === 'refused' && this.#pingedMs !== null) this.#dead.add(id);
     else this.#dead.delete(id);
-    if (typeof response === 'string') {
-      // A new connection gets through as soon as the network is back, while this one would wait for TCP's backoff.
+    if (typeof response === 'string' || response.nodeId !== id || response.clusterId !== clusterId) {
+      // A new connection gets through as soon as the network is back, while this one would wait for TCP's backoff. It also looks
+      // the host up again, in case an outdated address has led to another node, or even to this one.
       peer.channel.close();
       peer.channel = null;
       return;
@@ -218,7 +219,7 @@ export class PeerContact {
     peer.roundTripMs = Math.min(peer.roundTripMs ?? maxRoundTripMs, clock.monotonicMs() - sentMs);
     const view = response.quorum ?? { leaderId: -1, commitIndex: 0, voters: [] };
     // A peer that has metadata which never reached this node may be following another leader already.
-    if (response.clusterId !== clusterId || view.commitIndex > quorum().lastIndex) return;
+    if (view.commitIndex > quorum().lastIndex) return;
     this.onResponse();
     if (this.#hold !== null && this.#isUpToDate(id, view, isAfterHeartbeat)) this.#resume();
   }

@@ -151,7 +151,8 @@ export class ReplicationService {
     const known = this.#channels.get(leaderId);
     if (known !== undefined && known.address === address) return known.channel;
     known?.channel.close();
-    const channel = this.#options.rpc.channel(address, 'data');
+    const { rpc, clusterId } = this.#options;
+    const channel = rpc.channel(address, 'data', { clusterId: clusterId(), nodeId: leaderId });
     this.#channels.set(leaderId, { address, channel });
     return channel;
   }

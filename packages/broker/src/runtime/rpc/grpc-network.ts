@@ -67,7 +67,8 @@ export function createGrpcNetwork(settings: LinkSettings = { security: null, isR
   const { security, isReplicationLean, dns = {} } = settings;
   const dialer = new PeerDialer(security, dns, ping);
   return {
-    channel: (address, kind) => new GrpcChannel(address, kind, (onread) => dialer.connect(address, onread), isReplicationLean),
+    channel: (address, kind, expected) =>
+      new GrpcChannel(address, kind, (onread) => dialer.connect(address, { expected, onread }), isReplicationLean),
     serve: (host, port, handlers) => serve(host, port, handlers, settings),
     configured: createGrpcNetwork,
   };

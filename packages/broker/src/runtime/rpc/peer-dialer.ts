@@ -6,6 +6,10 @@
  * to a process that refuses the connection, and the controller takes either as proof that a broker is gone. A remembered address
  * that fails the check is therefore reported as a DNS failure, which proves nothing.
  *
+ * DNS can also be out of date, and lead to a node that has taken over the address. A connection to that node would stay open for
+ * good. So a ping runs beside each new connection, without delaying it, and closes it if the wrong node responds. The next
+ * attempt then looks the name up again. Every release responds to pings.
+ *
  * TLS verifies the name, whichever address is used.
  */
 import { isIP, type OnReadOpts, type Socket } from 'node:net';
@@ -15,14 +19,21 @@ import { connectToAny, type Connect } from './connect-deadline.ts';
 import { HostLookup, remember, type DnsOptions } from './host-lookup.ts';
 import { secureLink, splitAddress, type LinkSecurity } from './link-security.ts';
 import type { PingResponseMessage } from './messages.ts';
-import type { RpcFailure } from './rpc-network.ts';
+import type { PeerId, RpcFailure } from './rpc-network.ts';
 
 /** Pings the node at `host:port` over a connection from `connect`. */
 export type Ping = (address: string, connect: Connect) => Promise<PingResponseMessage | RpcFailure>;
 
 /** The node that responded at an IP address that DNS had just returned. */
-interface KnownNode extends Pick<PingResponseMessage, 'clusterId' | 'nodeId'> {
+interface KnownNode extends PeerId {
   readonly ip: string;
+}
+
+export interface DialOptions {
+  /** The node that the connection must lead to. */
+  readonly expected?: PeerId | undefined;
+  /** Used only for plaintext. */
+  readonly onread?: OnReadOpts | undefined;
 }
 
 /** How long DNS has to respond before the remembered address is tried too. It is well below the shortest timeout of a ping. */
@@ -36,21 +47,38 @@ export class PeerDialer {
   readonly #ping: Ping;
   /** Keyed by `host:port`. */
   readonly #knownNodes = new Map<string, KnownNode>();
+  /** The IP address at which the wrong node last responded, keyed by `routeOf`. */
+  readonly #wrongIps = new Map<string, string>();
+  readonly #log: DnsOptions['log'];
 
   constructor(security: LinkSecurity | null, dns: DnsOptions, ping: Ping) {
     this.#security = security;
     this.#hosts = new HostLookup(dns);
     this.#ping = ping;
+    this.#log = dns.log;
   }
 
-  /** Connects to `host:port`, with TLS if links are secured. `onread` is used only for plaintext. */
-  async connect(address: string, onread?: OnReadOpts): Promise<Socket> {
+  /** Connects to `host:port`, with TLS if links are secured. */
+  async connect(address: string, { expected, onread }: DialOptions = {}): Promise<Socket> {
     const { host } = splitAddress(address);
-    if (isIP(host) !== 0) return await this.#connectAt(address, [host], onread);
-    const { ips, isFromDns } = await this.#locate(address, host);
-    const socket = await this.#connectAt(address, ips, onread);
-    if (isFromDns) void this.#identify(address, socket);
+    const { ips, isFromDns } = isIP(host) === 0 ? await this.#locate(address, host) : { ips: [host], isFromDns: false };
+    const candidates = expected === undefined ? ips : await this.#withoutWrongNode(address, ips, expected);
+    const socket = await this.#connectAt(address, candidates, onread);
+    if (isFromDns || expected !== undefined) void this.#identify(address, socket, expected);
     return socket;
+  }
+
+  /**
+   * Leaves out an IP address at which the wrong node was found before and still responds, so that a link does not keep opening
+   * and breaking. Throws if no address is left.
+   */
+  async #withoutWrongNode(address: string, ips: readonly string[], expected: PeerId): Promise<readonly string[]> {
+    const wrongIp = this.#wrongIps.get(routeOf(address, expected));
+    if (wrongIp === undefined || !ips.includes(wrongIp)) return ips;
+    const node = await this.#ping(address, () => this.#connectAt(address, [wrongIp]));
+    if (typeof node !== 'object' || node.nodeId === expected.nodeId || isOtherCluster(node, expected)) return ips;
+    if (ips.length === 1) throw new Error(`that address belongs to node ${node.nodeId}`);
+    return ips.filter((ip) => ip !== wrongIp);
   }
 
   async #connectAt(address: string, ips: readonly string[], onread?: OnReadOpts): Promise<Socket> {
@@ -88,20 +116,52 @@ export class PeerDialer {
     return await Promise.any([fromDns, fromMemory]).catch(() => fromDns);
   }
 
-  /** Records which node is at the other end of a socket, unless that is known. Retries while the socket is open. */
-  async #identify(address: string, socket: Socket): Promise<void> {
+  /**
+   * Finds out which node is at the other end of a socket, and closes the socket if it is not the expected one. Retries while the
+   * socket is open.
+   */
+  async #identify(address: string, socket: Socket, expected: PeerId | undefined): Promise<void> {
     const ip = socket.remoteAddress;
     while (ip !== undefined && !socket.destroyed) {
       const known = this.#knownNodes.get(address);
-      if (known?.ip === ip && known.clusterId !== '') return;
+      if (expected === undefined && known?.ip === ip && known.clusterId !== '') return;
       const node = await this.#ping(address, () => this.#connectAt(address, [ip]));
       if (typeof node === 'object') {
+        if (expected !== undefined) {
+          if (isOtherCluster(node, expected)) return await closeLater(socket);
+          if (node.nodeId !== expected.nodeId) return this.#onWrongNode(address, socket, expected, { ...node, ip });
+          this.#wrongIps.delete(routeOf(address, expected));
+        }
         remember(this.#knownNodes, address, { ip, clusterId: node.clusterId, nodeId: node.nodeId });
         if (node.clusterId !== '') return;
       }
       await delay(identifyRetryMs, undefined, { ref: false });
     }
   }
+
+  #onWrongNode(address: string, socket: Socket, expected: PeerId, { nodeId, ip }: KnownNode): void {
+    const route = routeOf(address, expected);
+    if (this.#wrongIps.get(route) !== ip) {
+      const fields = { address, ip, expectedNodeId: expected.nodeId, foundNodeId: nodeId };
+      this.#log?.warn(fields, `${address} leads to node ${nodeId} instead of node ${expected.nodeId}, retrying`);
+    }
+    remember(this.#wrongIps, route, ip);
+    socket.destroy(new Error(`that address belongs to node ${nodeId}`));
+  }
+}
+
+function routeOf(address: string, { nodeId }: PeerId): string {
+  return `${nodeId}@${address}`;
+}
+
+function isOtherCluster(node: PeerId, expected: PeerId): boolean {
+  return node.clusterId !== '' && expected.clusterId !== '' && node.clusterId !== expected.clusterId;
+}
+
+/** A node of another cluster rejects requests by itself. The connection stays open long enough for its error to arrive. */
+async function closeLater(socket: Socket): Promise<void> {
+  await delay(identifyRetryMs, undefined, { ref: false });
+  socket.destroy(new Error('that address belongs to another cluster'));
 }
 
 function isFulfilledWithin(promise: Promise<unknown>, timeoutMs: number): Promise<boolean> {

@@ -8,6 +8,7 @@
  */
 import type { X509Certificate } from 'node:crypto';
 import type { MethodDefinition } from '@grpc/grpc-js';
+import type { NodeId } from '@jackdaw/base';
 import type { BrokerStats } from '@jackdaw/console';
 import type { RaftFrame } from './raft-codec.ts';
 import type { PartitionPush } from './push-codec.ts';
@@ -123,9 +124,18 @@ export interface RpcServer {
 /** `control` is for small messages that data must never delay. `data` is for replication, and has a large window. */
 export type ChannelKind = 'control' | 'data';
 
+/** Identifies a node. The cluster id is '' until it is known. */
+export interface PeerId {
+  readonly clusterId: string;
+  readonly nodeId: NodeId;
+}
+
 export interface RpcNetwork {
-  /** `address` is `host:port`. */
-  channel(address: string, kind: ChannelKind): RpcChannel;
+  /**
+   * `address` is `host:port`. With `expected`, the channel drops a connection that leads to another node, and looks the host up
+   * again. That node may still receive the first messages. Omit it only if the caller checks which node has responded.
+   */
+  channel(address: string, kind: ChannelKind, expected?: PeerId): RpcChannel;
   /** Starts the server. If the port is in use, it rejects with the system error code and the port. */
   serve(host: string, port: number, handlers: RpcHandlers): Promise<RpcServer>;
   /** Returns the same network with a node's settings. Absent in the simulator. */

@@ -99,7 +99,7 @@ export class ClientLinks {
     const rpcAddress = addressOf(brokerId);
     if (rpcAddress === undefined) throw new Error(`broker ${brokerId} is not registered`);
     // Use one channel per connection, so that one user's large response does not delay another's.
-    const channel = rpc.channel(rpcAddress, 'data');
+    const channel = rpc.channel(rpcAddress, 'data', { clusterId: clusterId(), nodeId: brokerId });
     const stream = channel.open(
       rpcMethods.peerClient,
       {},

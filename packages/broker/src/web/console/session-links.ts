@@ -76,7 +76,8 @@ export class SessionLinks implements PeerSessions {
   }
 
   #open(brokerId: NodeId, address: string): Link {
-    const channel = this.#options.rpc.channel(address, 'control');
+    const { rpc, clusterId } = this.#options;
+    const channel = rpc.channel(address, 'control', { clusterId: clusterId(), nodeId: brokerId });
     const calls = new PendingCalls<SessionResponseMessage>(this.#options.timers);
     const events: RpcStreamEvents<SessionResponseMessage> = {
       onMessage: (response) => void calls.resolve(response.correlationId, response),

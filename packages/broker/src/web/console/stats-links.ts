@@ -159,12 +159,12 @@ class RemoteStats implements StatsSource {
   }
 
   #open(): RpcStream<StatsRequestMessage> {
-    const { rpc, addressOf, image } = this.#options;
+    const { rpc, addressOf, image, clusterId } = this.#options;
     const address = addressOf(this.#brokerId);
     if (address === undefined || jackdawLevel(image()) < jackdawLevels.elasticAndSecure) {
       throw new Error(`cannot request statistics from broker ${this.#brokerId}`);
     }
-    const channel = rpc.channel(address, 'control');
+    const channel = rpc.channel(address, 'control', { clusterId: clusterId(), nodeId: this.#brokerId });
     this.#closeChannel = () => channel.close();
     return channel.open(
       rpcMethods.peerStats,

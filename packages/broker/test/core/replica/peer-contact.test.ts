@@ -6,8 +6,8 @@ import { ManualClock, type Timer } from '@jackdaw/base';
 import { WriteAdmission, type Write } from '../../../src/core/append/write-admission.ts';
 import { PeerContact } from '../../../src/core/replica/peer-contact.ts';
 
-/** A peer responds to pings after this many milliseconds, or not at all. */
-type Behavior = number | 'silent' | 'refused';
+/** A peer responds to pings after this many milliseconds, or not at all. `misrouted` pings reach the leader itself. */
+type Behavior = number | 'silent' | 'refused' | 'misrouted';
 
 /** Broker 1, which leads a partition with the replicas 1, 2 and 3. */
 class Leader {
@@ -107,7 +107,8 @@ class Leader {
   #ping(id: number): Promise<unknown> {
     const behavior = this.peers[id] ?? 'silent';
     if (behavior === 'refused') return Promise.resolve('refused');
-    const response = behavior === 'silent' ? 'failed' : { clusterId: 'c', quorum: { ...this.view } };
+    if (behavior === 'misrouted') return Promise.resolve({ clusterId: 'c', nodeId: 1, quorum: { ...this.view } });
+    const response = behavior === 'silent' ? 'failed' : { clusterId: 'c', nodeId: id, quorum: { ...this.view } };
     return new Promise((resolve) => void this.#setTimer(behavior === 'silent' ? 1_000 : behavior, () => resolve(response)));
   }
 }
@@ -124,6 +125,13 @@ test('A33: a cut-off leader acknowledges for under 0.25 s, then holds writes, an
   const leader = new Leader();
   leader.setPeers('silent');
   assert.deepEqual(await leader.writeFor(3_000), { acknowledged: 220, held: 1_500, rejected: 1_280 });
+});
+
+test("A33: a leader that reaches itself at its peers' addresses is still cut off", async () => {
+  const leader = new Leader();
+  leader.setPeers('misrouted');
+  await leader.writeFor(3_000);
+  assert.equal(leader.write(), 'rejected');
 });
 
 test('A33: an idle leader acknowledges its first write at once, however long it has heard from no peer', async () => {

@@ -166,6 +166,50 @@ test('the first connection after a change of address uses the new one', linuxOnl
   assert.equal(incarnationOf(await ping()), 'second');
 });
 
+for (const [what, identity, tlsName] of [
+  ['another node', { ...node2, nodeId: 3 }, ''],
+  ['another node with the same certificate', { ...node2, nodeId: 3 }, name],
+  ['a node with the same id in another cluster', { ...node2, clusterId: 'theirs' }, ''],
+] as const) {
+  test(`streams that have reached ${what} end, and their channel looks the name up again`, linuxOnly, async (context) => {
+    const { dns, node, network, address } = await acquainted(context, tlsName);
+    node.identity = identity;
+    await startNode(context, { ip: '127.0.0.2', port: node.port, tlsName, identity: { ...node2, incarnationId: 'second' } });
+    const channel = network.channel(address, 'data', node2);
+    context.after(() => channel.close());
+    const ends: RpcEnd[] = [];
+    const events = { onMessage: () => undefined, onEnd: (end: RpcEnd) => void ends.push(end) };
+    channel.open(rpcMethods.raftLink, {}, events);
+    channel.open(rpcMethods.fetch, {}, events);
+    await until('both streams to end', () => ends.length === 2);
+    assert.ok(ends.every(({ isRefused }) => !isRefused));
+
+    dns.result = resolvesTo('127.0.0.2');
+    const ping = () => channel.call(rpcMethods.controllerPing, { clusterId: 'ours' }, 5_000);
+    await until('the channel to reach the right node', async () => incarnationOf(await ping()) === 'second');
+  });
+}
+
+test('no stream opens to an IP address while the wrong node is known to be there, and that is logged once', async (context) => {
+  const { dns, node, network } = await acquainted(context);
+  const address = `127.0.0.1:${node.port}`;
+  const expecting = { ...network, channel: () => network.channel(address, 'data', { ...node2, nodeId: 1 }) };
+  const channel = expecting.channel();
+  context.after(() => channel.close());
+  await new Promise((onEnd) => void channel.open(rpcMethods.raftLink, {}, { onMessage: () => undefined, onEnd }));
+  for (const end of await openStreams(expecting, address)) assert.match(end === 'open' ? end : end.reason, /belongs to node 2/);
+  assert.deepEqual(dns.lines, [`${address} leads to node 2 instead of node 1, retrying`]);
+  node.identity = { ...node2, nodeId: 1 };
+  assert.deepEqual(await openStreams(expecting, address), ['open', 'open']);
+});
+
+test('a connection does not wait for the ping that checks it', async (context) => {
+  const { port } = await startNode(context);
+  const socket = await new PeerDialer(null, fakeDns(), outages.hangs).connect(`${name}:${port}`, { expected: node2 });
+  assert.equal(socket.readyState, 'open');
+  socket.destroy();
+});
+
 test('a refused connection at an address that DNS returns slowly still proves that the node is gone', async (context) => {
   const { dns, node, ping } = await acquainted(context);
   await node.close();
