@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { X509Certificate } from 'node:crypto';
-import { errorMessageOf, minOf } from '@jackdaw/base';
+import { errorMessageOf, maxOf, minOf } from '@jackdaw/base';
 import type { BrokerKey, StringKey } from '@jackdaw/metadata';
 import { KeyStoreError, readKeyStore, readPem, type KeyEntry, type KeyStore } from '@jackdaw/pki';
 import type { ListenerSettings } from './listener-settings.ts';
@@ -148,9 +148,22 @@ function fileSignature(path: string | null): string | null {
   return stat === undefined ? 'missing' : `${stat.ino}:${stat.size}:${stat.mtimeMs}`;
 }
 
-/** Returns the earliest expiry of all certificates that the listener presents. */
-export function soonestExpiry({ entries }: Pick<TlsIdentity, 'entries'>): number {
-  return minOf(entries.flatMap(({ chain }) => chain.map(({ validTo }) => Date.parse(validTo))));
+/** Returns the earliest expiry of the certificates that the listener presents, and of the trusted CAs that they depend on. */
+export function soonestExpiry({ entries, trusted }: Pick<TlsIdentity, 'entries' | 'trusted'>): number {
+  const presented = entries.flatMap(({ chain }) => chain.map(({ validTo }) => Date.parse(validTo)));
+  const lastInChains = entries.flatMap(({ chain }) => chain.slice(-1));
+  return minOf([...presented, ...lastInChains.map((certificate) => issuerExpiry(certificate, trusted ?? []))]);
+}
+
+/**
+ * Returns when a certificate's issuers among the trusted CAs expire, or Infinity if it has none there. A CA that was renewed with
+ * the same key may be trusted in both versions, and then the later one counts.
+ */
+function issuerExpiry(certificate: X509Certificate, trusted: readonly X509Certificate[]): number {
+  const issuers = trusted.filter((one) => certificate.checkIssued(one) && certificate.verify(one.publicKey));
+  if (issuers.length === 0) return Number.POSITIVE_INFINITY;
+  const others = trusted.filter((one) => !issuers.includes(one));
+  return maxOf(issuers.map((issuer) => Math.min(Date.parse(issuer.validTo), issuerExpiry(issuer, others))));
 }
 
 /** Returns the certificate chain as PEM, the format that Node expects. */
