@@ -56,3 +56,13 @@ test('client-side routes get index.html, and files outside the directory are not
     assert.equal((await get(path)).answer.statusCode, 404, path);
   }
 });
+
+test('pages are served once their directory is back', async (context) => {
+  const [installed, later] = [pages, join(directory, 'later')];
+  context.after(() => (pages = installed));
+  pages = new Pages(later);
+  assert.equal((await get('/')).answer.statusCode, 404);
+  mkdirSync(later);
+  writeFileSync(join(later, 'index.html'), '<p>back');
+  assert.equal((await get('/')).text, '<p>back');
+});

@@ -38,7 +38,7 @@ const entry = '/index.html';
 
 export class Pages {
   readonly #directory: string;
-  #files: ReadonlyMap<string, PageFile> | null = null;
+  #files: ReadonlyMap<string, PageFile> = new Map();
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -46,7 +46,8 @@ export class Pages {
 
   /** Serves a file, or returns false if it does not exist. Client-side routes such as `/topics/orders` all get index.html. */
   serve(path: string, request: IncomingMessage, response: ServerResponse): boolean {
-    this.#files ??= readFiles(this.#directory);
+    // The directory is missing for a moment while the package is reinstalled, so an empty result is not kept.
+    if (this.#files.size === 0) this.#files = readFiles(this.#directory);
     const isPage = path === '/' || (extname(path) === '' && (request.headers.accept ?? '').includes('text/html'));
     const filePath = this.#files.has(path) ? path : isPage ? entry : null;
     const file = filePath === null ? undefined : this.#files.get(filePath);
