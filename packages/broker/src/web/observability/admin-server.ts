@@ -12,8 +12,6 @@
 import { during, limitTable, settleWork, type Ledger } from '@jackdaw/base';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import { HttpConnections } from '../../core/net/http-connections.ts';
 import { closed, listening, newHttpServer } from '../../core/net/http-port.ts';
 import type { HttpTls } from '../../core/security/broker-security.ts';
@@ -210,22 +208,27 @@ async function handleRequest(options: AdminServerOptions, request: IncomingMessa
   settleWork(workOf(request));
 }
 
-/** Streams the page with backpressure. */
+/**
+ * Streams the page with backpressure. A scraper that disconnects is not a broker error. `pipeline` would reject in that case too,
+ * with a code that depends on the moment and on Node's version.
+ */
 async function sendPage(response: ServerResponse, page: PagePiece): Promise<void> {
-  // The scraper may have timed out while the page was being prepared.
-  if (response.destroyed) return;
   response.setTimeout(stuckMs, () => response.destroy());
-  try {
-    await pipeline(Readable.from(bytesOf(page), { objectMode: true, highWaterMark: 1 }), response);
-  } catch (error) {
-    // A scraper that disconnects is not a broker error.
-    if (!response.destroyed || !isHangUp(error)) throw error;
+  for await (const bytes of bytesOf(page)) {
+    if (response.destroyed) return;
+    if (!response.write(bytes)) await drainedOrClosed(response);
   }
+  response.end();
 }
 
-function isHangUp(error: unknown): boolean {
-  const code = error instanceof Error && 'code' in error ? error.code : '';
-  return code === 'ERR_STREAM_PREMATURE_CLOSE' || code === 'ECONNRESET' || code === 'EPIPE';
+function drainedOrClosed(response: ServerResponse): Promise<void> {
+  return new Promise((resolve) => {
+    const onEvent = (): void => {
+      response.off('drain', onEvent).off('close', onEvent);
+      resolve();
+    };
+    response.on('drain', onEvent).on('close', onEvent);
+  });
 }
 
 async function replyTo(options: AdminServerOptions, request: IncomingMessage): Promise<Reply> {
