@@ -137,7 +137,7 @@ function* nodeFindings(facts: HealthFacts): Generator<HealthFinding> {
 
 /** The controller sees only that a broker is late, so it blames the disk or a link of one that is throttled. */
 function remedyFor(sick: SickBroker, facts: HealthFacts): string {
-  const isLate = ['disk', 'link', 'silent'].includes(sick.reason);
+  const isLate = ['disk', 'link', 'silent'].includes(sick.reason) && (sick.readmitInMs ?? null) === null;
   return (isLate ? throttlingRemedy(sick.brokerId, facts) : null) ?? sickBrokerRemedy(sick);
 }
 
