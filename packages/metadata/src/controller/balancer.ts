@@ -25,7 +25,7 @@ import {
 import { BalancePace } from './balance-pace.ts';
 import { hasWork, layoutOf } from './cluster-layout.ts';
 import { Decision } from './decision.ts';
-import { OngoingReassignments } from './ongoing-reassignments.ts';
+import { completePostponedReassignments, OngoingReassignments } from './ongoing-reassignments.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 /** How often the balancer checks for work when nothing has changed. */
@@ -79,6 +79,7 @@ export class Balancer {
     this.#dueMs = nowMs + idleIntervalMs;
     if (jackdawLevel(image) < jackdawLevels.elasticAndSecure) return decision.result(null);
     const settings = balanceSettings(decision.view);
+    if (context.successors.takeHadFarBehind()) completePostponedReassignments(image, decision);
     this.#ongoing.settle(image, decision);
     if (nowMs >= this.#nextPaceMs) {
       this.#nextPaceMs = nowMs + paceIntervalMs;

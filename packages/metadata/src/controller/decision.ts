@@ -112,6 +112,7 @@ export class Decision {
       ...partition,
       compareLogs: (candidate, isEligible) => crashElections.chooseLeader({ ...partition, candidate, isEligible, wait, nowMs }),
       isReachable: (id) => reachability.isReachable(this.#image, id) && !this.#image.isSidelined(id),
+      isFarBehind: (id) => successors.isFarBehind(id, partitionKey(topic.id, partitionId), before),
       bestSuccessors: (candidates) => {
         const writable = preferring(candidates, (id) => !sickBrokers.hasBadDisk(id));
         return successors.best(writable, partitionKey(topic.id, partitionId), before, nowMs);

@@ -72,3 +72,9 @@ export class OngoingReassignments {
     }
   }
 }
+
+/** Completes the reassignments that have waited only for a successor of their leader to catch up. */
+export function completePostponedReassignments(image: MetadataImage, decision: Decision): void {
+  const removesLeader = partitionsWhere(image, ({ leader, removingReplicas }) => removingReplicas.includes(leader));
+  for (const [topic, partitionId] of removesLeader) decision.changePartition(topic, partitionId, {});
+}

@@ -37,6 +37,8 @@ export interface PartitionChangeInput {
   readonly isReachable?: (brokerId: NodeId) => boolean;
   /** Among the replicas that may take over from the leader, those for which this returns true come first. */
   readonly isGoodSuccessor?: (brokerId: NodeId) => boolean;
+  /** Whether the replica would need seconds to receive the leader's uncommitted records. */
+  readonly isFarBehind?: (brokerId: NodeId) => boolean;
   /** Narrows the remaining candidates to those that lose the fewest uncommitted records. */
   readonly bestSuccessors?: (candidates: readonly NodeId[]) => readonly NodeId[];
   /** Whether the broker registered without its replica's directory, which means that the disk and its records are gone. */
@@ -101,7 +103,7 @@ export function buildPartitionChange(input: PartitionChangeInput): PartitionChan
     leader: noLeaderChange,
     uncleanElection: false,
   };
-  completeReassignment(target, input.minIsr);
+  completeReassignment(target, input);
   if (target.removing.length === 0 && target.adding.length === 0) target.original = [];
   updateElr(target, input);
   elect(target, input);
@@ -115,9 +117,10 @@ export function buildPartitionChange(input: PartitionChangeInput): PartitionChan
  * Completes a reassignment by removing the old replicas, once all new replicas are in sync (KIP-455).
  *
  * The remaining ISR must be at least as large as `min.insync.replicas` and as the ISR without the reassignment (A24). So the
- * reassignment stays open while a retained replica is down, and never reduces redundancy.
+ * reassignment stays open while a retained replica is down, and never reduces redundancy. It also stays open while removing a
+ * working leader could lose `acks=1` records, because none of its successors would receive them in time.
  */
-function completeReassignment(target: Target, minIsr: number): void {
+function completeReassignment(target: Target, { minIsr, registration, mayLead, isFarBehind }: PartitionChangeInput): void {
   if (target.removing.length === 0 && target.adding.length === 0) return;
   const isr = target.isr.filter((id) => !target.removing.includes(id));
   const replicas = target.replicas.filter((id) => !target.removing.includes(id));
@@ -125,6 +128,9 @@ function completeReassignment(target: Target, minIsr: number): void {
   if (!containsAll(isr, target.adding)) return;
   const withoutMove = target.isr.filter((id) => !target.adding.includes(id)).length;
   if (isr.length < Math.min(Math.max(minIsr, withoutMove), replicas.length)) return;
+  const { leader } = registration;
+  const removesWorkingLeader = target.removing.includes(leader) && target.isr.includes(leader) && mayLead(leader);
+  if (removesWorkingLeader && isFarBehind !== undefined && isr.every(isFarBehind)) return;
   target.isr = isr;
   target.replicas = replicas;
   target.removing = [];

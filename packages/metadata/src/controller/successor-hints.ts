@@ -29,6 +29,8 @@ export class SuccessorHints {
   readonly #reports = new Map<NodeId, Report>();
   /** When a follower last reported new records from each leader. */
   readonly #lastRecordsMs = new Map<NodeId, number>();
+  /** True at first, because an earlier controller may have had such a report. */
+  #hadFarBehind = true;
 
   constructor(image: MetadataImage, controllerId: NodeId) {
     this.#image = image;
@@ -43,6 +45,7 @@ export class SuccessorHints {
       const partition = this.#image.partition(tail.topicId, tail.partition);
       if (partition?.leaderEpoch !== tail.leaderEpoch) continue;
       tails.set(key, tail);
+      if (tail.farBehindIds.length > 0) this.#hadFarBehind = true;
       if (before?.get(key)?.endOffset !== tail.endOffset) this.#lastRecordsMs.set(partition.leader, nowMs);
     }
     const stalledIds = laggingReplicas.filter(({ level }) => level === lagLevels.stalled).map((lag) => lag.brokerId);
@@ -68,6 +71,15 @@ export class SuccessorHints {
       return tail?.leaderEpoch === leaderEpoch ? tail : undefined;
     };
     return others.some((other) => (tailOf(other)?.earlierEndOffset ?? 0) > (tailOf(id)?.endOffset ?? 0));
+  }
+
+  /** Whether a replica has been far behind at any time since the last call. */
+  takeHadFarBehind(): boolean {
+    const result = this.#hadFarBehind;
+    this.#hadFarBehind = [...this.#reports.values()].some(({ tails }) =>
+      [...tails.values()].some(({ farBehindIds }) => farBehindIds.length > 0),
+    );
+    return result;
   }
 
   /** Whether the partition's leader has reported that the replica would need seconds to catch up. */

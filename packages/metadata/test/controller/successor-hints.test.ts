@@ -122,6 +122,28 @@ test('a requested preferred election fails while the leader reports that the rep
   assert.deepEqual([leaderAfter([1, 2]), leaderAfter([2])], [3, 1]);
 });
 
+for (const hasFailedOver of [false, true]) {
+  test(`a move keeps the leader until a successor has caught up${hasFailedOver ? ', under a new controller' : ''}`, () => {
+    const cluster = newCluster();
+    const { uncommittedTails = [] } = tail(cluster, 10, 10);
+    cluster.heartbeat(3, { uncommittedTails: uncommittedTails.map((one) => ({ ...one, farBehindIds: [1, 2] })) });
+    cluster.handle(ApiKey.AlterPartitionReassignments, {
+      timeoutMs: 1_000,
+      allowReplicationFactorChange: true,
+      topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }],
+    });
+    const leaderAfterTicks = (): number => {
+      cluster.nowMs += 1_000;
+      for (let tick = 0; tick < 5; tick++) cluster.tick();
+      return leaderOf(cluster);
+    };
+    assert.equal(leaderAfterTicks(), 3);
+    if (hasFailedOver) cluster.failOver();
+    cluster.heartbeat(3);
+    assert.equal(leaderAfterTicks(), 1);
+  });
+}
+
 for (const [isRunning, successor] of [
   [true, 2],
   [false, 100],
