@@ -1,5 +1,5 @@
 /** The messages that accompany a change of a group's offsets. They go to standard error, in every output format. */
-import { partitionKey, type PlannedReset, type ResetTarget } from '@jackdaw/client';
+import { describeGroupLag, partitionKey, type Cluster, type PlannedReset, type ResetTarget } from '@jackdaw/client';
 import { shellQuote } from './invocation.ts';
 import type { Output } from './output/output.ts';
 
@@ -29,6 +29,26 @@ export function warnOfPlan(out: Output, groupId: string, target: ResetTarget, pl
   });
   const others = clamped.length > 1 ? `; the same applies to ${clamped.length - 1} more partition(s)` : '';
   if (clamped.length > 0) out.warn(`${clamped[0]}${others}`);
+}
+
+/** Warns if a change starts from a committed offset that may be a late commit, and not the end of a live rewind's replay. */
+export async function warnOfUnconfirmedReplay(
+  out: Output,
+  cluster: Cluster,
+  groupId: string,
+  rows: readonly Omit<PlannedReset, 'newOffset'>[],
+): Promise<void> {
+  const committed = new Map(rows.map((row) => [partitionKey(row.topic, row.partition), row.currentOffset]));
+  // The warning is only advice, so a failed measurement must not fail the command.
+  const measured = await describeGroupLag(cluster, groupId).catch(() => null);
+  for (const { topic, partition, resumeOffset } of measured?.protectedOffsets ?? []) {
+    const offset = committed.get(partitionKey(topic, partition)) ?? -1;
+    if (resumeOffset >= offset) continue;
+    out.warn(
+      `${topic}-${partition}: group "${groupId}" may not have replayed offsets ${resumeOffset} to ${offset - 1} since its live ` +
+        `reset; this change starts from its commit of ${offset}, which gives up that replay`,
+    );
+  }
 }
 
 function whyEmpty(groupId: string, target: ResetTarget): string {

@@ -28,17 +28,18 @@ async function committed(groupId: string): Promise<number[]> {
   return (await fetchOffsets(client, groupId)).toSorted((a, b) => a.partition - b.partition).map(({ offset }) => offset);
 }
 
-/** Commits the offsets, and starts a member that never commits. */
+/** Commits the offsets, and starts a member that does not commit by itself. */
 async function startMember(context: TestContext, groupId: string, byPartition: readonly number[], topics = ['orders']) {
   const offsets = byPartition.map((offset, partition) => ({ topic: 'orders', partition, offset }));
   await commitOffsets(client, groupId, { offsets });
   const consumer = new GroupConsumer(await cluster.client(), { groupId, topics, autoCommit: false });
   context.after(() => consumer.close());
   await cluster.waitFor('a record', async () => (await consumer.poll(200)).length > 0);
-  return (expected: number): Promise<unknown> =>
+  const pollUntil = (expected: number): Promise<unknown> =>
     cluster.waitFor(`offset ${expected}`, async () =>
       (await consumer.poll(200)).some(({ partition, offset }) => partition === 0 && offset === expected),
     );
+  return Object.assign(pollUntil, { consumer });
 }
 
 test('a running group is rewound only with --live, and the command reports who continues', async (context) => {
@@ -57,6 +58,19 @@ test('a running group is rewound only with --live, and the command reports who c
   const saved = join(makeDirectory('undo'), 'old-offsets.csv');
   writeFileSync(saved, applied.stderr);
   assert.match((await run(`group reset-offsets rewound --from-file ${saved} --live --export`)).stdout, /^"orders",0,3\n$/);
+});
+
+test('commands that start from the committed offset warn if that gives up an unconfirmed replay', async (context) => {
+  const pollUntil = await startMember(context, 'replaying', [3, 4]);
+  await Promise.all([run('group reset-offsets replaying --topic orders:0 --to-offset 1 --live --execute'), pollUntil(1)]);
+  await pollUntil.consumer.commit();
+  for (const command of [
+    'reset-offsets replaying --topic orders:0 --shift-by -1 --live',
+    'reset-offsets copy --topic orders:0 --to-group replaying',
+    'skip replaying --topic orders:0',
+  ]) {
+    assert.match((await run(`group ${command}`)).stderr, /orders-0: group "replaying" may not have replayed offsets 1 to 3/);
+  }
 });
 
 test('a skip names the partitions without an offset, and copies nothing until they have one', async (context) => {

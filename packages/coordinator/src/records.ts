@@ -59,6 +59,7 @@ export function offsetCommitRecord(key: OffsetKey, value: CommittedOffset | null
     skippedTo: value.fence?.skippedTo ?? 0,
     isFenceRead: value.fence?.isRead ?? false,
     resumeOffset: value.fence?.resumeOffset ?? -1,
+    rewoundFrom: value.fence?.rewoundFrom ?? 0,
     namesNoMember: value.namesNoMember ?? false,
   });
   return { key: encodedKey, value: withPrefix(version, body) };
@@ -183,6 +184,7 @@ function offsetOf(bytes: Uint8Array): CommittedOffset {
         skippedTo: value.skippedTo,
         isRead: value.isFenceRead,
         resumeOffset: value.resumeOffset,
+        rewoundFrom: value.rewoundFrom,
         resetAtMs: Infinity,
       },
     }),

@@ -245,6 +245,21 @@ test('a stale map that rejoins again and again on new connections does not lose 
   }
 });
 
+test('commits of records that were buffered before a rewind do not confirm the replay, also after a failover', () => {
+  for (const failover of ['', '; move']) {
+    const world = worldAfter(`${rewound}${failover}; commit b orders-0=51; commit b orders-0=52`);
+    assert.match(run(world, 'fetch orders-0 client=c'), /orders-0=5 /);
+    assert.match(run(world, 'commit b orders-0=6; fetch orders-0 client=c'), /orders-0=6 /);
+  }
+});
+
+test('commits beyond the old position confirm a replay if they follow one within it, or come from a new process', () => {
+  const through = worldAfter(`${rewound}; commit b orders-0=20; commit b orders-0=70; commit b orders-0=80`);
+  assert.match(run(through, 'fetch orders-0 client=c'), /orders-0=80 /);
+  const restarted = reconnect(worldAfter(rewound));
+  assert.match(run(restarted, 'commit b orders-0=70; commit b orders-0=80; fetch orders-0 client=c'), /orders-0=80 /);
+});
+
 test('a live reset to the current offset confirms a replay', () => {
   const world = worldAfter(`${rewound}; commit b orders-0=50; live-reset orders-0=50`);
   assert.match(run(world, 'fetch orders-0 client=c'), /orders-0=50 /);

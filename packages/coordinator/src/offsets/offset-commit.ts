@@ -131,8 +131,8 @@ function partitionsOf(accepted: readonly Accepted[]): CommittedPartition[] {
  */
 function writesOf(state: ShardState, accepted: readonly Accepted[], { request, context }: CommitCall): NewOffset[] {
   const { groupId, memberId } = request;
-  const committer = { groupId, memberId, isTransactional: false };
-  const { abandonedAtMs } = context;
+  const { abandonedAtMs, connectedAtMs = -1 } = context;
+  const committer = { groupId, memberId, isTransactional: false, connectedAtMs };
   const writes = new Map<string, NewOffset & { readonly result: ResponsePartition }>();
   const expireTimestampMs = request.retentionTimeMs === -1 ? -1 : state.wallMs + request.retentionTimeMs;
   const initialCountOf = initialPartitionCounts(state);

@@ -43,6 +43,11 @@ export interface ResetFence {
   readonly skippedTo: number;
   /** After a rewind, the newest offset that is known to come from the replay. Members resume there. Otherwise −1. */
   readonly resumeOffset: number;
+  /**
+   * The offset before a rewind, until the replay is confirmed. Commits from there on may come from records that the application
+   * had buffered. Otherwise 0, as it always is below `jackdaw.version` 7.
+   */
+  readonly rewoundFrom: number;
   /** The member that committed last. It is not persisted, so after a failover, one more commit is needed to confirm progress. */
   readonly committer?: string;
   /**
@@ -310,9 +315,10 @@ function packOffsets({ topics }: GroupOffsets): string {
   return packer.finish();
 }
 
-function packFence(packer: Packer, { untilMs, isRead, skippedFrom, skippedTo, resumeOffset, resetAtMs }: ResetFence): void {
+function packFence(packer: Packer, fence: ResetFence): void {
+  const { untilMs, isRead, skippedFrom, skippedTo, resumeOffset, rewoundFrom, resetAtMs } = fence;
   packer.number(untilMs).number(Number(isRead)).number(skippedFrom).number(skippedTo).number(resumeOffset);
-  packer.number(resetAtMs === Infinity ? 0 : resetAtMs);
+  packer.number(rewoundFrom).number(resetAtMs === Infinity ? 0 : resetAtMs);
 }
 
 function unpackFence(from: Unpacker): ResetFence {
@@ -322,6 +328,7 @@ function unpackFence(from: Unpacker): ResetFence {
     skippedFrom: from.number(),
     skippedTo: from.number(),
     resumeOffset: from.number(),
+    rewoundFrom: from.number(),
     resetAtMs: from.number() || Infinity,
   };
 }

@@ -8,6 +8,7 @@
  *
  * After a rewind, an old position is above the new offset, so it looks like a fast replay. Applications with a map of offsets
  * do commit such positions, but never change them. A member's commits therefore count as progress only once they have changed.
+ * An application that drains a buffer of old records changes them too, so one of the commits must also lie within the replay.
  * Until then they are stored, but members resume at the earlier offset, so a rebalance may repeat records and never skips any.
  *
  * The fence is part of the offset's record, so it survives a coordinator failover. It also expires, because some applications
@@ -65,6 +66,9 @@ export function newFence(state: ShardState, previous: StoredOffset, offset: numb
   const isRewind = offset < (previous?.offset ?? Infinity) || (earlier?.resumeOffset ?? -1) >= 0;
   const oldOffset = earlier !== undefined && earlier.skippedTo > 0 ? earlier.skippedFrom : (previous?.offset ?? 0);
   const isSkip = oldOffset < offset;
+  const [rewoundFrom = 0] = [previous?.offset ?? 0, earlier?.rewoundFrom ?? 0]
+    .filter((old) => old > offset)
+    .toSorted((a, b) => a - b);
   // Just after a failover, an evicted client may not have connected to this coordinator yet. Its commit shows that it has.
   const isOwnerConnected =
     earlier !== undefined && earlier.committer === undefined
@@ -76,6 +80,7 @@ export function newFence(state: ShardState, previous: StoredOffset, offset: numb
     skippedFrom: isSkip && state.supportsSkippedRanges() ? Math.max(0, oldOffset) : 0,
     skippedTo: isSkip ? offset : 0,
     resumeOffset: isRewind ? offset : -1,
+    rewoundFrom: state.supportsSkippedRanges() ? rewoundFrom : 0,
     resetAtMs: isOwnerConnected ? state.wallMs : Infinity,
   };
 }
@@ -97,8 +102,7 @@ export function staleCommitTest(
     const reason = !fence.isRead ? 'unread' : !isOwner ? 'not-owner' : isSkipped ? 'skipped' : null;
     // An evicted client can reconnect too. The exceptions below therefore apply only where a mistake would repeat records.
     if (reason === null || (fence.resumeOffset >= 0 && offset > fence.resumeOffset)) return reason;
-    const isNewClient = (context.connectedAtMs ?? -1) > fence.resetAtMs;
-    return isNewClient || (isOwner && context.isSeek?.() === true) ? null : reason;
+    return isNewClient(fence, context) || (isOwner && context.isSeek?.() === true) ? null : reason;
   };
   return (topicPartition, offset) => {
     const { topic, partition } = topicPartition;
@@ -114,20 +118,30 @@ export function staleCommitTest(
   };
 }
 
+function isNewClient({ resetAtMs }: ResetFence, { connectedAtMs = -1 }: Pick<RequestContext, 'connectedAtMs'>): boolean {
+  return connectedAtMs > resetAtMs;
+}
+
 /** Returns the fence that a stored commit carries on, if there is one. A commit without a member ends the protection. */
 export function fenceAfterCommit(
   state: ShardState,
   previous: StoredOffset,
-  { memberId, isTransactional }: Committer,
+  committer: Committer & Pick<RequestContext, 'connectedAtMs'>,
   offset: number,
 ): ResetFence | undefined {
+  const { memberId, isTransactional } = committer;
   const fence = activeFenceOf(state, previous);
   if (fence === undefined || memberId === '') return undefined;
   const hasMoved = offset !== previous?.offset;
+  const isInReplay = (position: number): boolean => position > fence.resumeOffset && position < fence.rewoundFrom;
+  const mayBeBuffered =
+    fence.rewoundFrom > 0 && offset >= fence.rewoundFrom && !isInReplay(previous?.offset ?? -1) && !isNewClient(fence, committer);
+  const isProgress = fence.committer === memberId && hasMoved && !mayBeBuffered;
   // A member that resumed before a transaction's offset would write that transaction's output twice.
-  const isConfirmed = fence.resumeOffset >= 0 && (isTransactional || (fence.committer === memberId && hasMoved));
+  const isConfirmed = fence.resumeOffset >= 0 && (isTransactional || isProgress);
   const resumeOffset = isConfirmed ? offset : Math.min(offset, fence.resumeOffset);
-  return { ...fence, ...(hasMoved && { skippedFrom: 0, skippedTo: 0 }), committer: memberId, resumeOffset };
+  const rewoundFrom = isConfirmed ? 0 : fence.rewoundFrom;
+  return { ...fence, ...(hasMoved && { skippedFrom: 0, skippedTo: 0 }), committer: memberId, resumeOffset, rewoundFrom };
 }
 
 export function protectedOffsetsOf(state: ShardState, groupId: string): ProtectedOffset[] {

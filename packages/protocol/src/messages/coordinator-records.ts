@@ -80,6 +80,8 @@ export const offsetCommitValue = message(
     resumeOffset: tagged(ownTag + 6, since(4, int64, -1)),
     /** The start of the skipped range. Written from `jackdaw.version` 7. */
     skippedFrom: tagged(ownTag + 7, since(4, int64)),
+    /** The offset before a rewind whose replay is not confirmed yet. Written from `jackdaw.version` 7. */
+    rewoundFrom: tagged(ownTag + 8, since(4, int64)),
   },
 );
 export type OffsetCommitValue = Body<typeof offsetCommitValue>;

@@ -33,7 +33,7 @@ import {
 import { reportFailures } from '../../outcomes.ts';
 import { expectWritten } from '../../output/stdout.ts';
 import { readPlanFile } from '../../offset-plan.ts';
-import { offerUndo, warnOfPlan } from '../../reset-notes.ts';
+import { offerUndo, warnOfPlan, warnOfUnconfirmedReplay } from '../../reset-notes.ts';
 import { parseDuration, parseTimestamp } from '../../input/quantities.ts';
 
 export const command = defineCommand({
@@ -74,6 +74,11 @@ export const command = defineCommand({
     const partitions = await partitionsOf(cluster, { ...args, group }, target);
     const plan = await planOffsetReset(cluster, group, partitions, target);
     warnOfPlan(context.out, group, target, plan);
+    if (target.kind === 'shift') await warnOfUnconfirmedReplay(context.out, cluster, group, plan);
+    if (target.kind === 'group') {
+      const copied = plan.map((row) => ({ ...row, currentOffset: row.newOffset }));
+      await warnOfUnconfirmedReplay(context.out, cluster, target.groupId, copied);
+    }
     if (activity.state === 'Dead' && !activity.isShare && !args.export && plan.length > 0)
       context.out.warn(`group "${group}" does not exist; ${args.execute ? 'it is being' : 'it would be'} created`);
     const uncommitted = plan.filter((row) => row.currentOffset === null).length;

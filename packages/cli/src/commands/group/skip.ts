@@ -43,7 +43,7 @@ import {
   reportEffects,
 } from '../../live-reset.ts';
 import type { Output } from '../../output/output.ts';
-import { offerUndo } from '../../reset-notes.ts';
+import { offerUndo, warnOfUnconfirmedReplay } from '../../reset-notes.ts';
 import { registryOption } from '../../schema/registry-client.ts';
 import { SchemaDecoder } from '../../schema/schema-decoder.ts';
 import { unreadRecordData, unreadRecordLines } from '../../unread-output.ts';
@@ -85,6 +85,8 @@ export const command = defineCommand({
     const live = await applicableSettings(cluster, group, requested);
     if (execute && live === null && waitMs !== undefined) await waitUntilInactive(cluster, group, waitMs, out);
     const position = expectDefined((await describeGroupPositions(cluster, groupId, [source]))[0], 'a partition has a position');
+    if (!isCopyOnly)
+      await warnOfUnconfirmedReplay(out, cluster, groupId, [{ ...source, currentOffset: position.committedOffset }]);
     const records = await selectRecords(cluster, { groupId, position, span, isCopyOnly });
     const notes = explainUnreadRecords(position, { records, hasMore: false, unreadable: null });
     if (!isCopyOnly && records.length > 0) for (const note of notes) out.warn(note);
