@@ -234,6 +234,44 @@ for (const [name, options] of Object.entries<CreateOptions>({
   });
 }
 
+test('of the retries and removals that race on a dead job, exactly one succeeds, and a removed job does not run', async (t) => {
+  const { queue, newSender, work } = await open(t, 'contested');
+  const worker = work(fail);
+  const ids = await Promise.all(numbers(6).map((i) => queue.add(i)));
+  await until('the dead letters', async () => (await queue.counts()).dead === ids.length);
+  await worker.close();
+  const admin = new JobAdmin(client, 'contested', { send: newSender() });
+  const retried = new Set<string>();
+  for (const [i, id] of ids.entries()) {
+    const { record } = (await admin.find(id)) ?? assert.fail();
+    const actions = ['retry', 'remove', 'remove'] as const;
+    const racing = i % 2 === 0 ? actions : actions.toReversed();
+    const results = await Promise.all(
+      racing.map((action) => new JobAdmin(client, 'contested', { send: newSender() }).alterAt(action, record)),
+    );
+    assert.equal(results.filter(Boolean).length, 1, `${racing.join()}: ${results.join()}`);
+    if (racing[results.indexOf(true)] === 'retry') retried.add(id);
+  }
+  assert.equal((await cluster.values('contested')).length, ids.length + retried.size);
+  assert.equal((await queue.counts()).dead, 0);
+});
+
+test('a retry that fails does not hold up a removal, and the claim of a client that has stopped expires', async (t) => {
+  const { queue, work, reaches, newSender } = await open(t, 'abandoned');
+  const worker = work(fail);
+  for (const jobId of ['failed', 'stopped']) await reaches(await queue.add(null, { jobId }), 'dead');
+  await worker.close();
+  const send = newSender();
+  const denied = (record: ProducerRecord) => (record.topic === 'abandoned' ? fail() : send(record));
+  await assert.rejects(new JobAdmin(client, 'abandoned', { send: denied }).alter('retry', 'failed'), /down/);
+  assert.match((await cluster.values('dlq.abandoned.redrive')).at(-1) ?? '', /"isReleased":true/);
+  assert.equal(await queue.remove('failed'), true);
+  let writes = 0;
+  const stopping = (record: ProducerRecord) => (writes++ === 0 ? send({ ...record, timestamp: Date.now() - 14_500 }) : fail());
+  await assert.rejects(new JobAdmin(client, 'abandoned', { send: stopping }).alter('retry', 'stopped'), /down/);
+  assert.equal(await queue.remove('stopped'), true);
+});
+
 test("the redrive log's last entry includes every concurrent change, so compaction loses none", async (t) => {
   const { queue, connect, work } = await open(t, 'compacted');
   work(fail);

@@ -3,7 +3,8 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { listOffsets } from '../admin/offsets.ts';
 import { KafkaError } from '../errors.ts';
 import { jobIdOf } from '../job-id.ts';
-import type { DeadLetterTopic } from '../redrive/dead-letter-topic.ts';
+import { withClaim } from '../redrive/claims.ts';
+import type { DeadLetterRange, DeadLetterTopic } from '../redrive/dead-letter-topic.ts';
 import { errorDetailsOf, parseDeadLetter } from '../redrive/dead-letter.ts';
 import { clampRanges, type OffsetRange } from '../redrive/offset-ranges.ts';
 import type { PageRecord } from '../redrive/page-reader.ts';
@@ -61,18 +62,23 @@ export class DeadJobs implements JobStore {
     return false;
   }
 
-  async alter(action: JobAction, { partition, offset }: JobPosition): Promise<boolean> {
+  async alter(action: JobAction, record: JobPosition): Promise<boolean> {
+    const { deadLetters, send } = this.#options;
+    const selection = deadLetters.remaining([{ partition: record.partition, from: record.offset, to: record.offset + 1 }]);
+    return selection.length > 0 && (await withClaim(deadLetters, record, send, () => this.#apply(action, selection)));
+  }
+
+  purge(): Promise<number> {
+    return discardDeadLetters(this.#options.deadLetters, null, this.#options.send);
+  }
+
+  async #apply(action: JobAction, selection: readonly DeadLetterRange[]): Promise<boolean> {
     const { deadLetters, jobTopic, send } = this.#options;
-    const selection = [{ partition, from: offset, to: offset + 1 }];
     if (action === 'remove') return (await discardDeadLetters(deadLetters, selection, send)) > 0;
     const { sent, problems } = await redrive(deadLetters, { selection, allowedTopics: [jobTopic], send });
     if (problems[0] !== undefined)
       throw new KafkaError(ErrorCode.INVALID_RECORD, `cannot redrive the job: ${problems[0].reason}`);
     return sent > 0;
-  }
-
-  purge(): Promise<number> {
-    return discardDeadLetters(this.#options.deadLetters, null, this.#options.send);
   }
 
   #toJob(partition: number, record: PageRecord): QueueJob {

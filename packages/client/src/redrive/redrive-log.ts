@@ -5,6 +5,8 @@
  * A record's key is `<id of the dead-letter topic>:<partition>`, so a re-created topic starts afresh. Its value is the JSON list
  * of all handled ranges of that partition, as `[from, to]` pairs. Readers merge all values, so that concurrent redrives do not
  * undo each other's entries. A topic that a mirror has promoted also has the entries of the topic that it was copied from.
+ *
+ * Records with the key `claim` hold the short-lived claims of claims.ts. Releases before 0.8.0 skip them.
  */
 import { utf8Decode } from '@jackdaw/base';
 import { ErrorCode, redriveLogOf } from '@jackdaw/protocol';
@@ -31,6 +33,16 @@ const maxRanges = 20_000;
  */
 const maxLoadedRanges = 4 * maxRanges;
 const maxEntryLength = 1024 * 1024;
+const claimKey = 'claim';
+const maxClaims = 1_000;
+const maxClaimBytes = 256;
+
+export interface Claim {
+  readonly partition: number;
+  readonly offset: number;
+  readonly id: string;
+  readonly isReleased: boolean;
+}
 
 export class RedriveLog {
   readonly #topic: TopicMetadata;
@@ -42,6 +54,8 @@ export class RedriveLog {
   /** The offset of the first entry that has not been read. */
   #nextOffset = 0;
   readonly #lastValues = new Map<number, string>();
+  /** The latest claims that have not been released, by id, in the log's order. */
+  readonly #claims = new Map<string, Claim & { readonly timestamp: number }>();
 
   private constructor(
     reader: PageReader,
@@ -119,6 +133,17 @@ export class RedriveLog {
     return { topic: redriveLogOf(this.#topic.name), partition: 0, key: this.#keyOf(partition), value };
   }
 
+  claimEntryOf(claim: Claim): ProducerRecord {
+    return { topic: redriveLogOf(this.#topic.name), partition: 0, key: claimKey, value: JSON.stringify(claim) };
+  }
+
+  /** Returns the earliest claim on the same dead letter that was written from `sinceMs` on, and has not been released. */
+  firstClaimOf({ partition, offset }: Claim, sinceMs: number): Claim | undefined {
+    return [...this.#claims.values()].find(
+      (one) => one.partition === partition && one.offset === offset && one.timestamp >= sinceMs,
+    );
+  }
+
   /** Returns the value of the partition's last entry that has been read. */
   lastValueOf(partition: number): string | undefined {
     return this.#lastValues.get(partition);
@@ -157,8 +182,10 @@ export class RedriveLog {
       const page = await reader.readCommitted({ topic, partition: 0 }, offset);
       if (page.kind === 'unreadable') throw corruptLog(topic, offset);
       const found = new Map<number, OffsetRange[][]>();
-      for (const { key, value, offset: at } of page.records) {
-        const known = key === null ? undefined : keys.get(utf8Decode(key));
+      for (const { key, value, timestamp, offset: at } of page.records) {
+        const name = key === null ? '' : utf8Decode(key);
+        if (name === claimKey) this.#onClaim(parseClaim(value), timestamp);
+        const known = keys.get(name);
         if (known === undefined || value === null) continue;
         const { partition, endOffset } = known;
         const text = utf8Decode(value);
@@ -173,6 +200,14 @@ export class RedriveLog {
       }
       this.#nextOffset = offset = page.nextOffset;
     }
+  }
+
+  #onClaim(claim: Claim | null, timestamp: number): void {
+    if (claim === null) return;
+    if (claim.isReleased) this.#claims.delete(claim.id);
+    else this.#claims.set(claim.id, { ...claim, timestamp });
+    const [oldestId = ''] = this.#claims.keys();
+    if (this.#claims.size > maxClaims) this.#claims.delete(oldestId);
   }
 }
 
@@ -193,6 +228,15 @@ function parseEntry(text: string): OffsetRange[] | null {
   try {
     const pairs: unknown = JSON.parse(text);
     return Array.isArray(pairs) && pairs.every(isPair) ? pairs.map(([from, to]) => ({ from, to })) : null;
+  } catch {
+    return null;
+  }
+}
+
+/** Returns null for a malformed claim. Claims only order concurrent calls, so it does not make the log corrupt. */
+function parseClaim(value: Uint8Array | null): Claim | null {
+  try {
+    return value === null || value.length > maxClaimBytes ? null : (JSON.parse(utf8Decode(value)) as Claim | null);
   } catch {
     return null;
   }

@@ -226,13 +226,17 @@ async function prepareLog(topic: DeadLetterTopic, partition: number, send: SendR
 async function writeLog({ log }: DeadLetterTopic, partition: number, send: SendRecord): Promise<void> {
   for (;;) {
     const entry = log.entryOf(partition);
-    await send(entry).catch((error: unknown) => {
-      if (!(error instanceof KafkaError)) throw error;
-      throw new KafkaError(error.code, `cannot write to ${entry.topic}, which records what was redriven: ${error.message}`);
-    });
+    await writeEntry(entry, send);
     await log.refresh();
     if (log.lastValueOf(partition) !== entry.value || log.entryOf(partition).value === entry.value) return;
   }
+}
+
+export async function writeEntry(entry: ProducerRecord, send: SendRecord): Promise<void> {
+  await send(entry).catch((error: unknown) => {
+    if (!(error instanceof KafkaError)) throw error;
+    throw new KafkaError(error.code, `cannot write to ${entry.topic}, which records what was redriven: ${error.message}`);
+  });
 }
 
 /** Estimates the memory that a record takes. */
