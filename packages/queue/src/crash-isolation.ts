@@ -10,7 +10,7 @@
  *
  * A crash ends the whole process, so its other workers pause too, and only one suspect in the process has its turn at a time.
  * Their handlers may run for hours, or wait for each other's queues, so workers hold each other up for a limited time. After
- * that, only their interrupted jobs still wait for the turn to end.
+ * that, only their interrupted jobs still wait for the turn to end, and those for a few minutes at most.
  *
  * Kafka and older Jackdaw brokers do not report interruptions. With them, a job on one of its last two attempts starts at once
  * and pauses its own worker's fetching, even after ordinary errors.
@@ -25,6 +25,8 @@ const pauseFraction = 0.1;
 const maxOverdraftMs = 1_000;
 /** How long a worker pauses for other workers' suspects, or waits for other workers' handlers, without a break. */
 const maxSharedPauseMs = 60_000;
+/** How long interrupted jobs wait for another worker's turn to end. The job that has the turn may be waiting for one of them. */
+const maxTurnWaitMs = 300_000;
 /** How long fetches stay sequential after the worker starts or sees a redelivery. */
 const sequentialFetchMs = 10_000;
 
@@ -51,6 +53,8 @@ export class CrashIsolation {
   /** Since when some worker of the process has been isolating jobs. */
   #sharedSinceMs: number | undefined;
   #isSharedPauseOver = false;
+  /** The worker that has the turn, and since when. */
+  #turn: { readonly worker: ProcessWorker | null; readonly sinceMs: number } = { worker: null, sinceMs: 0 };
   #updatedAtMs: number;
   #sequentialUntilMs: number;
 
@@ -82,7 +86,11 @@ export class CrashIsolation {
 
   mayStart(job: HeldJob): boolean {
     if (this.#current !== undefined) return job === this.#current && job.isIsolationConfirmed;
-    if (this.#options.workers.turn !== null) return this.#isSharedPauseOver && !wasInterrupted(job);
+    const { turn } = this.#options.workers;
+    if (turn !== null) {
+      const isWaitOver = turn === this.#turn.worker && this.#updatedAtMs - this.#turn.sinceMs >= maxTurnWaitMs;
+      return isWaitOver || (this.#isSharedPauseOver && !wasInterrupted(job));
+    }
     return !wasInterrupted(job) || !this.#suspects.has(job);
   }
 
@@ -107,6 +115,8 @@ export class CrashIsolation {
       this.#declare(next, true);
     }
     this.#publish((this.#current ?? next) !== undefined, this.#current !== undefined);
+    const { turn } = this.#options.workers;
+    if (turn !== this.#turn.worker) this.#turn = { worker: turn, sinceMs: nowMs };
     this.#sharedSinceMs = isolating.size > 0 ? (this.#sharedSinceMs ?? nowMs) : undefined;
     this.#isSharedPauseOver = nowMs - (this.#sharedSinceMs ?? nowMs) >= maxSharedPauseMs;
     this.#isPaused = this.#suspects.size > 0 || this.#current !== undefined;

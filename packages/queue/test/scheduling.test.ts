@@ -178,6 +178,21 @@ test("a long excused job holds back only the other workers' interrupted jobs, an
   assert.deepEqual([next.isAlone, workers.all.size], [true, 1]);
 });
 
+test("interrupted jobs start after five minutes of another worker's turn, whose job may be waiting for them", () => {
+  const workers = newProcess();
+  const [one, other] = [startIsolation(workers), startIsolation(workers)];
+  one.acquire(3, 'excused');
+  one.update(0, true);
+  one.update(0, false);
+  const awaited = [other.acquire(3, 'interrupted'), other.acquire(3, 'excused')];
+  const startableAt = (nowMs: number) => {
+    other.update(nowMs, true);
+    return awaited.filter((job) => other.isolation.mayStart(job)).length;
+  };
+  assert.deepEqual([0, 299_000, 300_000].map(startableAt), [0, 0, 2]);
+  assert.ok(awaited.every(({ isAlone }) => !isAlone));
+});
+
 test('with brokers that report no interruptions, the last two attempts pause the worker until they are acknowledged', () => {
   const { isolation, update, held, acquire } = startIsolation();
   acquire(3, 'unknown');
