@@ -4,8 +4,8 @@
  */
 import { clampRanges, type OffsetRange } from '../redrive/offset-ranges.ts';
 import type { PageRecord, RecordFilter } from '../redrive/page-reader.ts';
+import { decodeCursor, encodeCursor, type CursorPartition } from './job-cursor.ts';
 import { readRanges, type JobScan, type QueueJob } from './job-store.ts';
-import { QueueError } from './queue-error.ts';
 
 const firstWindowOffsets = 64;
 const maxWindowOffsets = 32_768;
@@ -15,15 +15,14 @@ export class NewestJobs {
 
   /** With the `cursor` of an earlier search, this one continues after the last job that it returned. */
   constructor(scans: readonly JobScan[], filter: RecordFilter, cursor?: string) {
-    const ends = cursor === undefined ? null : parseCursor(cursor);
-    this.#partitions = scans.map(
-      (scan) => new BackwardReader(scan, filter, ends === null ? Infinity : (ends.get(nameOf(scan)) ?? 0)),
-    );
+    const endOffsetOf = cursor === undefined ? () => Infinity : decodeCursor(cursor);
+    this.#partitions = scans.map((scan) => new BackwardReader(scan, filter, endOffsetOf(partitionOf(scan))));
   }
 
-  /** Lists how far each partition has been searched. The partitions that have no more jobs are left out. */
+  /** Lists how far each partition has been searched. */
   get cursor(): string {
-    return this.#partitions.flatMap((one) => (one.isDone ? [] : [`${nameOf(one.scan)}:${one.endOffset}`])).join();
+    const unfinished = this.#partitions.filter(({ isDone }) => !isDone);
+    return encodeCursor(unfinished.map(({ scan, endOffset }) => ({ ...partitionOf(scan), endOffset })));
   }
 
   /** Returns the next older job without moving past it, or null if there is none from `sinceMs` on. */
@@ -113,18 +112,6 @@ class BackwardReader {
   }
 }
 
-/** A cursor names topics by their ids, so that it finds nothing in a queue that was deleted and created again. */
-function nameOf({ source, partition }: JobScan): string {
-  return `${source.topic.topicId}:${partition}`;
-}
-
-function parseCursor(cursor: string): Map<string, number> {
-  const entries = cursor.split(',').map((part) => {
-    const [, name, offset] = /^([\w-]+:\d+):(\d{1,15})$/.exec(part) ?? [];
-    if (name !== undefined) return [name, Number(offset)] as const;
-    throw new QueueError('USAGE', `"${cursor.slice(0, 100)}" is not a cursor`, {
-      hint: 'pass the one that came with the last page',
-    });
-  });
-  return new Map(entries);
+function partitionOf({ source, partition }: JobScan): CursorPartition {
+  return { topicId: source.topic.topicId, partition };
 }
