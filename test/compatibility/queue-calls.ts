@@ -91,6 +91,17 @@ function each(samples: object, call: (fixture: Fixture, option: object) => unkno
   );
 }
 
+/** Deletes the queue afterwards, so that later steps see the same cluster whether or not a release has the method. */
+async function withOwnQueue({ library, brokers }: Fixture, call: (queue: Library.Queue) => Promise<unknown>): Promise<unknown> {
+  const queue = new library.Queue('temporary', { brokers });
+  await queue.create();
+  try {
+    return await call(queue);
+  } finally {
+    await queue.delete().finally(() => queue.close());
+  }
+}
+
 const methods: Record<Exclude<keyof Library.Queue, 'name' | symbol> | keyof typeof Library | 'data', Record<string, Call>> = {
   // A queue connects on first use, so these calls only validate the options.
   Queue: each(connection, ({ library, brokers }, option) => new library.Queue('library', { brokers, ...option }).close()),
@@ -105,6 +116,8 @@ const methods: Record<Exclude<keyof Library.Queue, 'name' | symbol> | keyof type
       await queue.close();
     }
   }),
+  declare: { result: (fixture) => withOwnQueue(fixture, (queue) => queue.declare({ revision: 1, retention: '1h' })) },
+  addIfNew: { result: (fixture) => withOwnQueue(fixture, (queue) => queue.addIfNew('job', { jobId: 'new' })) },
   replace: each(replace, ({ queue }, option) => queue.replace('later', 'job', { delay: '1h', ...option })),
   repeat: each(repeat, async ({ queue }, option) => {
     const options = ('every' in option ? option : { cron: '0 0 29 2 *', ...option }) as Library.RepeatOptions;

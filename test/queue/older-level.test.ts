@@ -54,6 +54,27 @@ test('below jackdaw.version 4, plain and delayed jobs work, and the new options 
   });
 });
 
+test('below jackdaw.version 7, a declaration creates a queue, and reports what it cannot change', async (t) => {
+  const feature = supportedFeatures.find(({ name }) => name === jackdawVersionFeature) ?? assert.fail();
+  const original = { ...feature };
+  Object.assign(feature, { maxSupportedVersion: 6 });
+  t.after(() => Object.assign(feature, original));
+  t.mock.method(process, 'emitWarning', () => undefined);
+  const cluster = await startCluster();
+  const queue = new Queue('jobs', { brokers: cluster.bootstrapServers });
+  t.after(() => queue.close().then(() => cluster.stop()));
+  assert.deepEqual(await queue.declare({ revision: 1, attempts: 3 }), []);
+  const expected = { option: 'attempts', actual: '3', declared: '4', reason: 'unsupported' };
+  assert.deepEqual(await queue.declare({ revision: 2, attempts: 4 }), [expected]);
+  for (const type of ['topic', 'group'] as const) {
+    const change = { key: 'jackdaw.queue.revision', value: '1', operation: 'set' } as const;
+    assert.match(
+      (await alterConfigs(await cluster.client(), { type, name: 'jobs' }, [change])).error?.message ?? '',
+      /version.* 7/,
+    );
+  }
+});
+
 for (const level of [3, 4]) {
   test(`at jackdaw.version ${level}, postponing uses an attempt and is reported with the remedy`, async (t) => {
     const feature = supportedFeatures.find(({ name }) => name === jackdawVersionFeature) ?? assert.fail();

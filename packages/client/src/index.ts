@@ -355,6 +355,7 @@ export {
 } from './queues/job-admin.ts';
 export { jobStates, type JobAction, type JobPosition, type JobQuery, type QueueJob } from './queues/job-store.ts';
 export { searchedFinishedJobs } from './queues/queued-jobs.ts';
+export { declareQueue } from './queues/declare-queue.ts';
 export { updateQueue } from './queues/update-queue.ts';
 export { setQueuePaused } from './queues/pause-queue.ts';
 export { needsJobFeatures, QueueError, throwWithHint } from './queues/queue-error.ts';

@@ -6,7 +6,7 @@
  * after upgrading every node. New clusters start at the latest level.
  */
 
-import { dedupUntilFinishedKey, dedupWindowKey, promotedFromKey, queueRoleKey } from '@jackdaw/protocol';
+import { dedupUntilFinishedKey, dedupWindowKey, promotedFromKey, queueRevisionKey, queueRoleKey } from '@jackdaw/protocol';
 import { protectedKey } from './config/protection-keys.ts';
 import { restoreIncompleteKey } from './config/restore-keys.ts';
 import { schemaContextKey } from './config/schema-context.ts';
@@ -151,6 +151,7 @@ export function requiredJackdawLevel(feature: string): number {
 export function topicConfigLevel(name: string): number {
   if (name === protectedKey || name === auditTrailKey) return jackdawLevels.since060;
   if (name === queueRoleKey || name === promotedFromKey) return jackdawLevels.since070;
+  if (name === queueRevisionKey) return jackdawLevels.since080;
   if (name === dedupWindowKey) return jackdawLevels.since050;
   if (name === dedupUntilFinishedKey) return jackdawLevels.since060;
   return name === schemaContextKey || name === restoreIncompleteKey ? jackdawLevels.since040 : jackdawLevels.none;

@@ -61,6 +61,7 @@ export {
   promotedFromKey,
   queueKindOf,
   queueNames,
+  queueRevisionKey,
   queueRoleKey,
   redriveLogOf,
   type QueueKind,

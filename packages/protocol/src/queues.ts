@@ -27,6 +27,11 @@ export const queueRoleKey = 'jackdaw.queue.role';
  * It requires `jackdaw.version` 6.
  */
 export const promotedFromKey = 'jackdaw.promoted.from';
+/**
+ * The topic and group config with the revision of the last `Queue.declare` that changed the resource. The controller rejects a
+ * lower value, and with it the rest of that change. It requires `jackdaw.version` 7.
+ */
+export const queueRevisionKey = 'jackdaw.queue.revision';
 /** The group config that names a share group's dead-letter topic. */
 export const deadLetterTopicKey = 'errors.deadletterqueue.topic.name';
 

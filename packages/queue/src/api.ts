@@ -50,6 +50,26 @@ export interface CreateOptions {
   readonly rateLimit?: { readonly max: number; readonly per: Duration } | null | undefined;
 }
 
+export interface DeclareOptions extends CreateOptions {
+  /** The version of these options, from 1. Raise it whenever you change one, because only a higher revision changes a queue. */
+  readonly revision: number;
+}
+
+/** An option that `declare` has not applied. */
+export interface QueueDifference {
+  /** Such as `'retention'`. */
+  readonly option: string;
+  readonly actual: string;
+  readonly declared: string;
+  /**
+   * - `superseded`: a higher revision has been declared.
+   * - `unsafe`: the change could delete jobs, free ids early or reorder jobs.
+   * - `already-applied`: the option or the setting has changed since this revision was applied.
+   * - `unsupported`: the brokers are below `jackdaw.version` 7.
+   */
+  readonly reason: 'superseded' | 'unsafe' | 'already-applied' | 'unsupported';
+}
+
 /** A job in its `backoff` waits for its next attempt. A `finished` job has a {@link JobOutcome}. */
 export type JobState = 'waiting' | 'running' | 'backoff' | 'delayed' | 'repeating' | 'dead' | 'finished';
 
@@ -146,6 +166,10 @@ export interface AddOptions extends JobOptions {
   readonly jobId?: string | undefined;
   /** How long to hold the job back. */
   readonly delay?: Duration | undefined;
+}
+
+export interface AddIfNewOptions extends AddOptions {
+  readonly jobId: string;
 }
 
 export interface ReplaceOptions extends JobOptions {

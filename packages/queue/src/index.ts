@@ -5,9 +5,11 @@
  * types must not refer to other packages (scripts/declarations.mjs).
  */
 export type {
+  AddIfNewOptions,
   AddOptions,
   CloseOptions,
   CreateOptions,
+  DeclareOptions,
   Duration,
   ErrorDetails,
   GetJobsOptions,
@@ -20,6 +22,7 @@ export type {
   PurgeCounts,
   PurgeOptions,
   QueueCounts,
+  QueueDifference,
   QueueOptions,
   RepeatingJob,
   RepeatOptions,

@@ -2,6 +2,7 @@
 import {
   Cluster,
   createQueue,
+  declareQueue,
   deleteQueue,
   describeQueue,
   describeQueueSupport,
@@ -17,14 +18,17 @@ import {
   withSender,
 } from '@jackdaw/client';
 import type {
+  AddIfNewOptions,
   AddOptions,
   CloseOptions,
   CreateOptions,
+  DeclareOptions,
   GetJobsOptions,
   JobInfo,
   PurgeCounts,
   PurgeOptions,
   QueueCounts,
+  QueueDifference,
   QueueOptions,
   RepeatingJob,
   RepeatOptions,
@@ -32,6 +36,7 @@ import type {
 } from './api.ts';
 import { checkOptionNames, checkQueueName, checkSignal } from './check-arguments.ts';
 import { connectionOptionNames, toClientOptions } from './client-options.ts';
+import { parseDeclaration, warnAbout } from './declaration.ts';
 import { deletedTopic, findJobTopic } from './find-topic.ts';
 import { jobsToCancel, jobToAdd, jobToRepeat, jobToReplace, repeatPrefix } from './job-options.ts';
 import { JobWriter } from './job-writer.ts';
@@ -86,8 +91,8 @@ export class Queue<Data = unknown> {
   }
 
   /**
-   * Creates the queue, or the parts that it lacks. Every process may call this at startup. It rejects, and changes nothing, if
-   * an option differs from the existing queue's.
+   * Creates the queue, or the parts that it lacks. It rejects, and changes nothing, if an option differs from the existing
+   * queue's. A service whose options may change between releases should call `declare` instead.
    */
   async create(options: CreateOptions = {}): Promise<void> {
     const settings = parseQueueOptions(options);
@@ -97,12 +102,35 @@ export class Queue<Data = unknown> {
     });
   }
 
+  /**
+   * Creates the queue, or applies the options if `revision` is higher than any declared before. Every process may call this at
+   * startup. It never shortens a retention or the id window, and never changes the partitions, the replicas or the ordering.
+   * Resolves to the options that it has not applied.
+   */
+  async declare(options: DeclareOptions): Promise<QueueDifference[]> {
+    const declaration = parseDeclaration(options);
+    return await this.#manage(async (cluster) => {
+      const differences = await declareQueue(cluster, this.name, declaration);
+      await findJobTopic(cluster, this.name);
+      for (const difference of differences) warnAbout(this.name, difference);
+      return differences;
+    });
+  }
+
   /** Adds a job, and resolves to its id once all in-sync replicas have stored it. Concurrent calls are sent in batches. */
   async add(data: Data, options: AddOptions = {}): Promise<string> {
     if (arguments.length > 2) throw new TypeError('add takes the data and the options. A job has no name; put it in the data.');
     const job = jobToAdd(this.#topic, data, options);
     await this.#write(options.signal, (signal) => this.#writer.add(job, signal));
     return job.id;
+  }
+
+  /** Like `add`, but resolves to false if the `jobId` was taken, so that nothing was added. */
+  async addIfNew(data: Data, options: AddIfNewOptions): Promise<boolean> {
+    const job = jobToAdd(this.#topic, data, options ?? {});
+    if (!job.isDeduplicated) throw new TypeError('addIfNew needs a jobId. Use add for a job without one.');
+    const { isDuplicate } = await this.#write(options.signal, (signal) => this.#writer.add(job, signal));
+    return !isDuplicate;
   }
 
   /** Replaces the delayed job with this id. If there is none, because it is already due or never existed, it adds one. */
@@ -223,7 +251,7 @@ export class Queue<Data = unknown> {
     return new JobWriter(this.#cluster, this.#producer, this.name, () => this.#connect());
   }
 
-  #write(signal: AbortSignal | undefined, write: (signal: AbortSignal | undefined) => Promise<unknown>): Promise<unknown> {
+  #write<T>(signal: AbortSignal | undefined, write: (signal: AbortSignal | undefined) => Promise<T>): Promise<T> {
     checkSignal(signal);
     signal?.throwIfAborted();
     return unlessAborted(

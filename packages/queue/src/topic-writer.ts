@@ -29,7 +29,7 @@ export class TopicWriter {
   /** Resolves once the latest job has been handed to the producer, or has failed its checks. */
   #lastHandedOver: Promise<unknown> = Promise.resolve();
   /**
-   * The unconfirmed jobs with a `jobId`, by partition and id. A second job with the same id shares the first's result, because
+   * The unconfirmed jobs with a `jobId`, by partition and id. A second job with the same id only waits for the first, because
    * the broker rejects an id that appears twice in a batch.
    */
   readonly #unconfirmed = new Map<string, Promise<StoredJob>>();
@@ -73,11 +73,11 @@ export class TopicWriter {
       this.#unconfirmed.delete(slot);
       return this.#send(job, topic.name, partition);
     }
-    const stored: Promise<StoredJob> =
-      this.#unconfirmed.get(slot) ??
-      this.#send(job, topic.name, partition).finally(() => {
-        if (this.#unconfirmed.get(slot) === stored) this.#unconfirmed.delete(slot);
-      });
+    const earlier = this.#unconfirmed.get(slot);
+    if (earlier !== undefined) return earlier.then((first) => ({ ...first, isDuplicate: true }));
+    const stored: Promise<StoredJob> = this.#send(job, topic.name, partition).finally(() => {
+      if (this.#unconfirmed.get(slot) === stored) this.#unconfirmed.delete(slot);
+    });
     this.#unconfirmed.set(slot, stored);
     return stored;
   }

@@ -8,7 +8,7 @@ import { expectDefined, maxOf } from '@jackdaw/base';
 import type { MissingRecords, OpenPoint, PartitionBackup } from '@jackdaw/broker';
 import { alterConfigs, createTopics, Producer, type Cluster, type ConfigChange } from '@jackdaw/client';
 import { configResourceTypes, isInternalTopic, queueOfTopic, restoreIncompleteKey, type TopicImage } from '@jackdaw/metadata';
-import { batchCodec, codecNames, decodeRecords, promotedFromKey, queueRoleKey } from '@jackdaw/protocol';
+import { batchCodec, codecNames, decodeRecords, promotedFromKey, queueRevisionKey, queueRoleKey } from '@jackdaw/protocol';
 import { fromBroker, loadCodecs } from '../broker-package.ts';
 import type { Context } from '../command.ts';
 import { CommandError, UsageError } from '../failure.ts';
@@ -70,6 +70,7 @@ export function restoreTopic(topicName: string, args: TopicRestoreArgs, context:
     if (name !== topicName) original.delete(queueRoleKey);
     // This config refers to the original's offsets.
     original.delete(promotedFromKey);
+    original.delete(queueRevisionKey);
     const configs = restoredConfigsOf(original, given);
     const cluster = await context.connect({ withCodecs: true });
     await cluster.fetchMetadata([]);

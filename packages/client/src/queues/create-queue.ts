@@ -42,6 +42,7 @@ export interface QueueSupport {
   readonly isJackdaw: boolean;
   readonly hasJobFeatures: boolean;
   readonly hasJobControl: boolean;
+  readonly hasRevisions: boolean;
   readonly shareLevel: number;
 }
 
@@ -50,8 +51,17 @@ export interface InspectedQueue {
   readonly resources: readonly QueueResource[];
 }
 
+export interface CreateQueueOptions {
+  readonly isDryRun?: boolean;
+  /** Whether errors name a setting after its option of `Queue.create` instead of its config. */
+  readonly namesOptions?: boolean;
+  /** Returns true for a difference that the caller handles, so that it is no conflict. */
+  readonly allows?: (difference: Difference) => boolean;
+}
+
 /** The `share.version` that adds dead-letter topics (KIP-1191). */
 const deadLetterLevel = 2;
+const revisionLevel = 7;
 const safeReplicationFactor = 3;
 /** A caller can lose the race for each of the four topics, and then see stale metadata for a while. */
 const maxLostRaces = 20;
@@ -61,13 +71,13 @@ export async function createQueue(
   cluster: Cluster,
   name: string,
   options: QueueOptions,
-  { isDryRun = false, namesOptions = false } = {},
+  { isDryRun = false, namesOptions = false, allows = () => false }: CreateQueueOptions = {},
 ): Promise<InspectedQueue> {
   checkNewQueueName(name);
   for (let lostRaces = 0; ; lostRaces++) {
     try {
       const queue = await inspectQueue(cluster, name, options);
-      expectNoConflicts(queue.resources, namesOptions);
+      expectNoConflicts(queue.resources, { namesOptions, allows });
       for (const { type, exists, actual } of queue.resources) if (type === 'group' && !exists) checkBackoff(actual);
       return { ...queue, resources: await createMissing(cluster, queue.resources, isDryRun) };
     } catch (error) {
@@ -108,6 +118,7 @@ export async function describeQueueSupport(cluster: Cluster): Promise<QueueSuppo
     isJackdaw: features.some(({ name }) => name === 'jackdaw.version'),
     hasJobFeatures: features.some(({ name, level }) => name === 'jackdaw.version' && level >= jobFeatureLevel),
     hasJobControl: features.some(({ name, level }) => name === 'jackdaw.version' && level >= jobControlLevel),
+    hasRevisions: features.some(({ name, level }) => name === 'jackdaw.version' && level >= revisionLevel),
     shareLevel: features.find(({ name }) => name === 'share.version')?.level ?? 0,
   };
 }
@@ -192,14 +203,16 @@ function valuesOf(entries: readonly ConfigEntry[]): Map<string, string> {
   return new Map(entries.map(({ name, value }) => [name, value ?? '']));
 }
 
-/** With `namesOptions`, a setting that an option of `Queue.create` controls is named after that option instead of its config. */
-function expectNoConflicts(resources: readonly QueueResource[], namesOptions: boolean): void {
+function expectNoConflicts(
+  resources: readonly QueueResource[],
+  { namesOptions, allows }: Required<Omit<CreateQueueOptions, 'isDryRun'>>,
+): void {
   const lines = new Set<string>();
   const commands: string[] = [];
   let canUpdate = false;
   for (const { role, type, name, differences } of resources) {
     const pairs: string[] = [];
-    for (const difference of differences.filter(({ isRequired }) => isRequired)) {
+    for (const difference of differences.filter((one) => one.isRequired && !allows(one))) {
       const { key, actual, value } = difference;
       const ofOption = namesOptions ? describeOptionConflict(role, difference) : null;
       lines.add(`  ${ofOption ?? `${type} ${name}: ${key} is ${actual === '' ? 'not set' : actual}, not ${value}`}`);

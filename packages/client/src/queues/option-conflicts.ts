@@ -28,13 +28,33 @@ const optionsByKey: ReadonlyMap<string, Option> = new Map<string, Option>([
   [rateIntervalKey, ['rateLimit.per', formatDuration]],
 ]);
 
-/** Returns a text such as "attempts is 5, not 3", or null if no option controls the setting. */
-export function describeOptionConflict(role: PlannedResource['role'], { key, actual, value }: Difference): string | null {
+/** The values are written as the option accepts them. */
+export interface OptionDifference {
+  readonly option: string;
+  readonly actual: string;
+  readonly declared: string;
+}
+
+export function isOptionKey(key: string): boolean {
+  return optionsByKey.has(key);
+}
+
+/** Returns null if no option controls the setting. */
+export function optionDifferenceOf(role: PlannedResource['role'], { key, actual, value }: Difference): OptionDifference | null {
   const option = optionsByKey.get(key);
   if (option === undefined) return null;
   const [name, format] = option;
-  const subject = role === 'dead letters' && name === 'retention' ? 'deadLetterRetention' : name;
-  return `${subject} is ${actual === '' ? 'not set' : format(actual)}, not ${format(value)}`;
+  return {
+    option: role === 'dead letters' && name === 'retention' ? 'deadLetterRetention' : name,
+    actual: actual === '' ? 'not set' : format(actual),
+    declared: format(value),
+  };
+}
+
+/** Returns a text such as "attempts is 5, not 3", or null if no option controls the setting. */
+export function describeOptionConflict(role: PlannedResource['role'], difference: Difference): string | null {
+  const named = optionDifferenceOf(role, difference);
+  return named && `${named.option} is ${named.actual}, not ${named.declared}`;
 }
 
 /** Returns the duration exactly, in a form that the options accept. */

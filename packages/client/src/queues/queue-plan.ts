@@ -2,7 +2,14 @@
  * Works out the topics and the group config of a queue from the user's options, and compares them with what exists.
  */
 import { formatAmount } from '@jackdaw/base';
-import { deadLetterTopicKey, dedupUntilFinishedKey, dedupWindowKey, queueNames, redriveLogOf } from '@jackdaw/protocol';
+import {
+  deadLetterTopicKey,
+  dedupUntilFinishedKey,
+  dedupWindowKey,
+  queueNames,
+  queueRevisionKey,
+  redriveLogOf,
+} from '@jackdaw/protocol';
 import { redriveLogConfigs } from '../redrive/redrive-log-topic.ts';
 import { needsJobControl, needsJobFeatures, QueueError } from './queue-error.ts';
 
@@ -22,6 +29,8 @@ export interface QueueOptions {
   readonly isUniqueUntilFinished: boolean | undefined;
   /** Null means no limit. */
   readonly rateLimit: { readonly max: number; readonly perMs: number } | null | undefined;
+  /** Set only by a declaration. */
+  readonly revision?: number;
 }
 
 export interface Setting {
@@ -50,6 +59,8 @@ export interface PlanContext {
   readonly hasJobFeatures: boolean;
   /** True from `jackdaw.version` 5, which adds rate limits, a single attempt, and ids that last until their jobs finish. */
   readonly hasJobControl: boolean;
+  /** True from `jackdaw.version` 7, which stores the revision of a declaration. */
+  readonly hasRevisions: boolean;
   readonly defaultPartitions: number;
   readonly defaultReplicationFactor: number;
 }
@@ -136,7 +147,10 @@ export function planQueue(name: string, options: QueueOptions, context: PlanCont
     { role: 'delayed jobs', type: 'topic', name: scheduleTopic, settings: schedule },
     { role: 'jobs', type: 'topic', name: topic, settings: [partitions, ...common, retention, ...idWindow] },
   ];
-  return resources.filter(({ role }) => context.isJackdaw || role !== 'delayed jobs');
+  const revision = options.revision !== undefined && context.hasRevisions ? [preferred(queueRevisionKey, options.revision)] : [];
+  return resources
+    .filter(({ role }) => context.isJackdaw || role !== 'delayed jobs')
+    .map((resource) => ({ ...resource, settings: [...resource.settings, ...revision] }));
 }
 
 /** Returns the settings whose actual value differs from the planned one. */

@@ -29,7 +29,7 @@ export async function updateQueue(
   const resources = (await inspectQueue(cluster, queue, options)).resources.filter(({ exists }) => exists);
   if ((await findQueues(cluster, [queue]))[0] !== true) throw unknownQueue(queue);
   const changed = resources.filter((resource) => changesOf(resource).length > 0);
-  for (const resource of changed) checkChanges(resource);
+  for (const resource of changed) checkChanges(resource, changesOf(resource));
   const apply = async (resource: QueueResource, validateOnly: boolean): Promise<void> => {
     const changes = changesOf(resource).map(({ key, value }) => ({ key, value, operation: 'set' }) as const);
     expectDone(resource, await alterConfigs(cluster, resource, changes, { validateOnly }));
@@ -53,15 +53,14 @@ export async function updateQueue(
 }
 
 /** No option names the dead-letter topic, so an update keeps one that an operator has chosen. */
-function changesOf({ differences, additions }: QueueResource): Difference[] {
+export function changesOf({ differences, additions }: QueueResource): Difference[] {
   return [...differences, ...additions.map((setting) => ({ ...setting, actual: '' }))].filter(
     ({ key, actual, isRequired }) => isRequired && (key !== deadLetterTopicKey || actual === ''),
   );
 }
 
 /** Checks the new settings together with those that stay. */
-function checkChanges(resource: QueueResource): void {
-  const changes = changesOf(resource);
+export function checkChanges(resource: QueueResource, changes: readonly Difference[]): void {
   const layout = changes.find((change) => !isConfig(change));
   if (layout !== undefined) {
     throw new QueueError(

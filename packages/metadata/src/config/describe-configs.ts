@@ -12,7 +12,7 @@ import { listenerKeyOf } from './listener-keys.ts';
 import { mirrorConfigKeys } from './mirror-keys.ts';
 import { canonicalConfigText } from './parse-value.ts';
 import { effectiveConfigText } from './topic-config.ts';
-import { isSetByController } from './queue-keys.ts';
+import { isQueueMark } from './queue-keys.ts';
 import { topicConfigKeys } from './topic-keys.ts';
 
 /** Kafka's `ConfigSource` codes. */
@@ -113,7 +113,7 @@ function describeTable(table: ConfigTable, options: OverriddenTable): ConfigEntr
     const synonyms = first === undefined ? ownDefault(key, options.source) : brokerSynonyms(first.name, options.view);
     const all = options.overrides.has(key.name) ? [{ name: key.name, value, source: options.source }, ...synonyms] : synonyms;
     // MirrorMaker skips read-only configs. Apache Kafka would reject a topic with a queue's mark.
-    return entry(key, { value, all, readOnly: isSetByController(key.name), options });
+    return entry(key, { value, all, readOnly: isQueueMark(key.name), options });
   });
 }
 

@@ -7,6 +7,7 @@
 import type { ValidationError } from '@jackdaw/base';
 import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
 import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
+import { queueRevisionKeys } from './queue-keys.ts';
 
 const withBrokerSynonym = [
   'consumer.assignment.interval.ms',
@@ -134,6 +135,7 @@ metrics list '' - cluster medium
 export const groupConfigKeys: ConfigTable = tableOf(
   readKeyTable(consumer, { status: 'honoured', synonyms, rules }),
   readKeyTable(share, { status: 'honoured', synonyms, rules }),
+  queueRevisionKeys,
   readKeyTable(streams, { status: 'honoured', synonyms, rules }),
 );
 

@@ -1,6 +1,6 @@
-/** The topic configs that the controller sets on the topics of a job queue. */
+/** The configs that the controller and the queue library set on the parts of a job queue. */
 
-import { promotedFromKey, queueRoleKey } from '@jackdaw/protocol';
+import { promotedFromKey, queueRevisionKey, queueRoleKey } from '@jackdaw/protocol';
 import { readKeyTable } from './key-table.ts';
 
 const topicKeys = `
@@ -22,6 +22,20 @@ export const queueKeys = readKeyTable(topicKeys, {
   isDynamicOnly: true,
 });
 
-export function isSetByController(name: string): boolean {
-  return name === queueRoleKey || name === promotedFromKey;
+const revisionKey = `
+${queueRevisionKey} int 0 >=0 cluster low
+  The revision of the job queue's declaration that was last applied. It can be raised or deleted, but not lowered. Requires
+  jackdaw.version 7.
+`;
+
+/** Both topics and groups have this config. */
+export const queueRevisionKeys = readKeyTable(revisionKey, {
+  status: 'honoured',
+  synonyms: new Map([[queueRevisionKey, []]]),
+  isDynamicOnly: true,
+});
+
+/** Whether the config is Jackdaw's own bookkeeping, which tools that copy or replace a resource's configs must leave alone. */
+export function isQueueMark(name: string): boolean {
+  return name === queueRoleKey || name === promotedFromKey || name === queueRevisionKey;
 }

@@ -13,7 +13,7 @@ import { restoreKeys } from './restore-keys.ts';
 import { scheduleTopicKeys } from './schedule-keys.ts';
 import { checkSchemaContext, schemaContextKey } from './schema-context.ts';
 import { auditKeys } from './audit-keys.ts';
-import { queueKeys } from './queue-keys.ts';
+import { queueKeys, queueRevisionKeys } from './queue-keys.ts';
 
 const hourMs = 3_600_000;
 const minuteMs = 60_000;
@@ -220,6 +220,7 @@ export const topicConfigKeys: ConfigTable = tableOf(
   protectionKeys,
   auditKeys,
   queueKeys,
+  queueRevisionKeys,
   restoreKeys,
   mirroredTopicKeys,
   scheduleTopicKeys,

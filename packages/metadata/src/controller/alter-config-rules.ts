@@ -4,6 +4,7 @@
  * `ControllerConfigurationValidator`, `ConfigAdminManager`).
  */
 
+import { queueRevisionKey } from '@jackdaw/protocol';
 import { brokerConfigKeys } from '../config/broker-keys.ts';
 import { parseClientMetricsConfig } from '../config/client-metrics.ts';
 import type { ConfigKey } from '../config/config-key.ts';
@@ -52,7 +53,7 @@ export interface ConfigChangeSet extends ConfigResource {
 
 /** Returns the validation error for a config change, or null. */
 export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet, context: ControllerContext): ApiError | null {
-  const error = checkMinIsrChange(image, change) ?? checkLengths(change);
+  const error = checkMinIsrChange(image, change) ?? checkLengths(change) ?? checkQueueRevision(image, change);
   if (error !== null) return error;
   switch (change.resourceType) {
     case configResourceTypes.topic:
@@ -79,6 +80,8 @@ export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet,
 
 /** An older broker would ignore these configs, and deliver records out of order, too fast or too often. */
 function checkGroupLevel(image: MetadataImage, { overrides }: ConfigChangeSet): ApiError | null {
+  if (overrides.has(queueRevisionKey) && jackdawLevel(image) < jackdawLevels.since080)
+    return featureLevelError(queueRevisionKey, jackdawLevels.since080);
   const isSingleAttempt = Number(overrides.get('share.delivery.count.limit')) === 1;
   const newer = isSingleAttempt
     ? 'share.delivery.count.limit=1'
@@ -160,6 +163,17 @@ function checkMinIsrChange(image: MetadataImage, { resourceType, resourceName, c
   }
   if (changes.get(minIsrConfig) !== null) return null;
   return apiError('INVALID_CONFIG', `Cluster-level ${minIsrConfig} cannot be removed while ELR is enabled.`);
+}
+
+/** Keeps a service's older release from overwriting the settings of a newer one that declares the same queue at the same time. */
+function checkQueueRevision(image: MetadataImage, { resourceType, resourceName, changes }: ConfigChangeSet): ApiError | null {
+  const requested = Number(changes.get(queueRevisionKey) ?? Infinity);
+  const current = Number(image.overridesOf(resourceType, resourceName).get(queueRevisionKey));
+  if (!(requested < current)) return null;
+  return apiError(
+    'INVALID_CONFIG',
+    `${queueRevisionKey} cannot be lowered from ${current} to ${requested}. Delete it to start over.`,
+  );
 }
 
 function checkLengths({ changes }: ConfigChangeSet): ApiError | null {

@@ -13,7 +13,7 @@ import type {
   IncrementalAlterConfigsResponseDraft,
 } from '@jackdaw/protocol';
 import { protectedDefaultKey, protectedKey } from '../config/protection-keys.ts';
-import { isSetByController } from '../config/queue-keys.ts';
+import { isQueueMark } from '../config/queue-keys.ts';
 import { withChanges } from '../config/retention.ts';
 import { storedTopicConfigValue } from '../config/schedule-keys.ts';
 import { isTrue } from '../config/validate-tier.ts';
@@ -139,7 +139,7 @@ export function replacingChanges(image: MetadataImage, resource: ReplacedResourc
   for (const { name, value } of resource.configs) changes.set(name, storedValue(resource.resourceType, name, value));
   for (const [name, value] of describedOverrides(image, resource.resourceType, resource.resourceName)) {
     const isProtecting = (name === protectedKey || name === protectedDefaultKey) && isTrue(value);
-    if (!changes.has(name) && !isProtecting && !isSetByController(name)) changes.set(name, null);
+    if (!changes.has(name) && !isProtecting && !isQueueMark(name)) changes.set(name, null);
   }
   return changes;
 }

@@ -8,7 +8,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { limitTable, type Limit } from '@jackdaw/base';
 import { brokerConfigKeys, topicConfigKeys, type ConfigKey } from '@jackdaw/metadata';
-import { promotedFromKey, queueRoleKey } from '@jackdaw/protocol';
+import { promotedFromKey, queueRevisionKey, queueRoleKey } from '@jackdaw/protocol';
 
 /** Relative to packages/broker/dist/test/runtime/config. */
 const packages = new URL('../../../../../', import.meta.url);
@@ -38,6 +38,7 @@ function withoutComments(text: string): string {
 /** Keys that clients need too, so that the source names them by a constant of the protocol package. */
 const constants = new Map([
   [promotedFromKey, 'promotedFromKey'],
+  [queueRevisionKey, 'queueRevisionKey'],
   [queueRoleKey, 'queueRoleKey'],
 ]);
 
