@@ -91,7 +91,7 @@ turn 2/4 step "added partitions with Java, librdkafka and kafkajs" 5 program dis
 turn 7/8 step "live resets with every client library" 15 program dist/test/clients/live-reset/main.js $(sized "" --slice)
 turn 3/8 step "late commits after a live reset" 6 program dist/test/clients/live-reset/late-commits.js
 turn 1/8 step "every client library reads every kind of log" 15 program dist/test/clients/log-kinds/main.js $(sized "" --slice)
-turn 5/8 step "recipes: Debezium, Iceberg, rsyslog, Prometheus and OpenTofu" 20 program dist/test/recipes/main.js
+turn 5/8 step "recipes: Debezium, an outbox, Iceberg, rsyslog, Prometheus and OpenTofu" 20 program dist/test/recipes/main.js
 turn 3/4 step "alerts in a running Prometheus" 10 program dist/test/alerts/live.js
 turn 6/8 step "client matrix: a slice" 25 program dist/test/clients/matrix/main.js --slice --minutes $(sized 25 5)
 turn 4/4 step "client matrix with TLS and SASL: a slice" 15 program dist/test/clients/matrix/main.js --secure --slice --quick \
@@ -152,6 +152,7 @@ suite packaging 'npm packages, the Debian package, the container image and the H
 step "installation" 10 bash test/install/run.sh 20 24
 step "installation of the test cluster" 8 bash test/install/testing.sh 20 24
 step "installation of the queue library" 8 bash test/install/queue.sh 20 24
+step "installation of the queue library by itself" 5 bash test/install/queue-alone.sh 20 24
 step "GitHub Actions workflows" 5 workflows
 step "a release from a clean checkout" 30 with_docker with_helm bash test/install/release.sh
 step "Debian package" 10 bash test/install/debian.sh

@@ -46,7 +46,7 @@ OR OTHERWISE) ARISING IN ANY WAY OUT OF THE USE OF THIS SOFTWARE, EVEN IF ADVISE
  * are included because they are linked into classic-level's binaries.
  * @param {string[]} inputs
  */
-export function licensesOf(inputs) {
+export function licensesOf(inputs, { hasProtoFiles = true } = {}) {
   const directories = new Set(
     inputs.flatMap((path) => /^(?:.*[/\\])?node_modules[/\\](?:@[^/\\]+[/\\])?[^/\\]+/.exec(path)?.[0] ?? []),
   );
@@ -58,8 +58,8 @@ export function licensesOf(inputs) {
     if (name === '@bokuweb/zstd-wasm') texts.push(zstdWasmLicenses);
     return `${name} ${version}\n\n${texts.length === 0 ? `License: ${license}` : texts.join('\n\n')}\n`;
   });
-  const protoFiles = readFileSync(new URL('../packages/schemas/NOTICE', import.meta.url), 'utf8');
-  return ['This file holds code of the following packages.\n', ...texts.toSorted(), protoFiles].join(separator);
+  const protoFiles = hasProtoFiles ? [readFileSync(new URL('../packages/schemas/NOTICE', import.meta.url), 'utf8')] : [];
+  return ['This file holds code of the following packages.\n', ...texts.toSorted(), ...protoFiles].join(separator);
 }
 
 /**

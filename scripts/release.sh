@@ -74,6 +74,7 @@ npm ci --ignore-scripts
 npm run --silent build
 npm pack --silent --ignore-scripts --pack-destination "$out"
 npm run --silent pack:testing -- --silent --pack-destination "$out"
+npm run --silent pack:queue -- --silent --pack-destination "$out"
 
 step 'the Debian package'
 VERSION=$version deploy/debian/build.sh "$out"

@@ -58,6 +58,12 @@ export const elsewhere: readonly Elsewhere[] = [
     words: 'npm run --silent pack:testing',
   },
   {
+    command: /^npm (run pack:queue$|install \.\.\/jackdaw\/jackdaw-queue-)/,
+    step: 'installation of the queue library by itself',
+    file: 'test/install/queue-alone.sh',
+    words: 'npm run --silent pack:queue',
+  },
+  {
     command: /^npm install --save-dev /,
     step: 'installation of the test cluster',
     file: 'test/install/testing.sh',

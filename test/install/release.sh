@@ -38,12 +38,12 @@ scripts/release.sh --image "$image" "$work/release" >"$work/build.log" 2>&1 || {
 cd "$work/release"
 ls -1sh
 sha256sum --check --quiet SHA256SUMS
-[[ $(wc -l <SHA256SUMS) == 6 && $(find . -type f | wc -l) == 7 ]]
-echo 'ok    the checksums cover all six files'
+[[ $(wc -l <SHA256SUMS) == 7 && $(find . -type f | wc -l) == 8 ]]
+echo 'ok    the checksums cover all seven files'
 
-npm install --silent --ignore-scripts --prefix "$work/npm" "./jackdaw-$version.tgz" "./jackdaw-testing-$version.tgz"
+npm install --silent --ignore-scripts --prefix "$work/npm" "./jackdaw-$version.tgz" ./jackdaw-{testing,queue}-"$version".tgz
 [[ $("$work/npm/node_modules/.bin/jackdaw" --version) == *"$version"* ]]
-(cd "$work/npm" && node -e "require('jackdaw/queue'); require('@jackdaw/testing')")
+(cd "$work/npm" && node -e "require('jackdaw/queue'); require('@jackdaw/testing'); require('@jackdaw/queue')")
 echo 'ok    the npm packages install and load'
 
 [[ $(helm template events jackdaw-chart-*.tgz) == *"jackdaw:$version"* ]]

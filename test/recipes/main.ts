@@ -12,6 +12,7 @@ import { connectHeading } from './connect.ts';
 import { followDebezium } from './debezium.ts';
 import { followIceberg } from './iceberg.ts';
 import { followOpenTofu } from './opentofu.ts';
+import { followOutbox } from './outbox.ts';
 import { followPrometheus } from './prometheus.ts';
 import { followRsyslog } from './rsyslog.ts';
 import { headings, Section } from './section.ts';
@@ -24,6 +25,7 @@ type Outcome = 'passed' | 'failed' | 'skipped';
 const skippedCode = 77;
 const recipes = new Map<string, Recipe>([
   ['PostgreSQL changes with Debezium', followDebezium],
+  ['Jobs from a database transaction', followOutbox],
   ['A topic into Iceberg', followIceberg],
   ['Logs with rsyslog', followRsyslog],
   ['Metrics in Prometheus', followPrometheus],

@@ -279,7 +279,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/broker\/src\/runtime\/config\/docs-main\.ts$/,
   // The bundler resolves the console's imports, and test/console/bundle.test.ts checks for unused files.
   /^packages\/console\/pages\/.+\.tsx?$/,
-  /^test\/install\/(queue-)?types\.ts$/,
+  /^test\/install\/((queue-)?types|queue-service)\.ts$/,
   /^packages\/store\/test\/real-servers\/(main|emulators)\.ts$/,
   /^test\/(proxy\/main|storage\/with-emulator)\.ts$/,
   /^test\/clients\/telemetry\.ts$/,
