@@ -98,7 +98,10 @@ function plainString(strings: string): string {
  */
 const firstPlaceholder = 2 ** 53;
 
-/** A source text in which numeric placeholders stand for the values that protobufjs would change. */
+/**
+ * A source text in which numeric placeholders stand for the values that protobufjs would change, and for the extensions inside an
+ * option's name, such as `c.d` in `(a).b.(c.d)`, which protobufjs would split at their dots.
+ */
 export class MaskedSource {
   readonly text: string;
   readonly #values: OptionValue[] = [];
@@ -106,12 +109,15 @@ export class MaskedSource {
   constructor(source: string) {
     let previous = '';
     let isInList = false;
+    let isInnerExtension = false;
     this.text = plainSource(source).replace(token, (word) => {
       if (word.startsWith('/')) return word;
       if (word === '[' || word === ']') isInList = word === '[' && previous === ':';
       // In `name: [a, b]`, treat each list item as if it directly followed the colon, so that it is masked like any other field
       // value.
-      const value = fragileValue(word.trimEnd(), isInList && (previous === '[' || previous === ',') ? ':' : previous);
+      const before = isInList && (previous === '[' || previous === ',') ? ':' : previous;
+      const value = isInnerExtension && /^[\w.]+$/.test(word) ? word : fragileValue(word.trimEnd(), before);
+      isInnerExtension = word === '(' && previous.endsWith('.');
       previous = word;
       if (value === undefined) return word;
       const placeholder = firstPlaceholder + 2 * (this.#values.push(value) - 1);
@@ -126,7 +132,13 @@ export class MaskedSource {
     }
     if (typeof value !== 'object') return value;
     if (Array.isArray(value)) return (value as readonly OptionValue[]).map((one) => this.restore(one));
-    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, this.restore(one)]));
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [this.#restoreName(name), this.restore(one)]));
+  }
+
+  /** Returns an inner extension's name in square brackets, as a message literal spells it. */
+  #restoreName(name: string): string {
+    const extension = /^\(\d+\)$/.test(name) ? this.restore(Number(name.slice(1, -1))) : undefined;
+    return typeof extension === 'string' ? `[${extension}]` : name;
   }
 }
 

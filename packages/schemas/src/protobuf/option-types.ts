@@ -11,6 +11,9 @@ import { loadFiles } from './reflection.ts';
 
 export type OptionsOf = `${'File' | 'Message' | 'Field' | 'Oneof' | 'Enum' | 'EnumValue' | 'Service' | 'Method'}Options`;
 
+/** Resolves an extension's name, as an option spells it, to its full name. */
+type NameResolver = (name: string) => string | undefined;
+
 const descriptorFile = knownFiles.get('google/protobuf/descriptor.proto') ?? '';
 
 export class OptionTypes {
@@ -36,13 +39,13 @@ export class OptionTypes {
   /**
    * Converts options from their source form to descriptor field names and typed values. Undeclared options are left unchanged.
    */
-  typed(kind: OptionsOf, options: Options, fullName: (name: string) => string | undefined): Options {
+  typed(kind: OptionsOf, options: Options, fullName: NameResolver): Options {
     const type = this.#type(kind);
     const entries = Object.entries(options).map(([name, value]): [string, OptionValue] => {
       const custom = /^\((.*)\)$/.exec(name)?.[1];
       const key = custom === undefined ? protobuf.util.camelCase(name) : `.${fullName(custom) ?? ''}`;
       const field = fieldOf(type, key);
-      return field === undefined ? [name, value] : [key, typedValue(field, value)];
+      return field === undefined ? [name, value] : [key, typedValue(field, value, fullName)];
     });
     return Object.fromEntries(entries);
   }
@@ -91,7 +94,7 @@ export function fieldOf(type: protobuf.Type, name: string): protobuf.Field | und
  * Converts a value to its field's shape. In source text, a one-element list looks like a single value, and a map like a list of
  * entries.
  */
-function typedValue(field: protobuf.Field, value: OptionValue): OptionValue {
+function typedValue(field: protobuf.Field, value: OptionValue, fullName: NameResolver): OptionValue {
   const list = Array.isArray(value) ? (value as readonly OptionValue[]) : [value];
   if (field instanceof protobuf.MapField) {
     const entries = list.map((entry): [string, OptionValue] => {
@@ -100,25 +103,26 @@ function typedValue(field: protobuf.Field, value: OptionValue): OptionValue {
         | number
         | bigint
         | boolean;
-      return [String(key), typedElement(field, inner(entry, 'value') ?? zeroOf(field))];
+      return [String(key), typedElement(field, inner(entry, 'value') ?? zeroOf(field), fullName)];
     });
     return Object.fromEntries(entries);
   }
-  if (field.repeated) return list.map((element) => typedElement(field, element));
-  return typedElement(field, value);
+  if (field.repeated) return list.map((element) => typedElement(field, element, fullName));
+  return typedElement(field, value, fullName);
 }
 
-function typedElement(field: protobuf.FieldBase, value: OptionValue): OptionValue {
+function typedElement(field: protobuf.FieldBase, value: OptionValue, fullName: NameResolver): OptionValue {
   field.resolve();
   const { resolvedType } = field;
   if (resolvedType instanceof protobuf.Enum && typeof value === 'number') return resolvedType.valuesById[value] ?? value;
   if (!(resolvedType instanceof protobuf.Type) || typeof value !== 'object') return typedScalar(field.type, value);
   const entries = Object.entries(value as Options).map(([name, element]): [string, OptionValue] => {
-    const key = [name, protobuf.util.camelCase(name), name.replace(/^\[(.*)\]$/, '.$1')].find((one) =>
-      fieldOf(resolvedType, one),
-    );
+    const extension = /^\[(.*)\]$/.exec(name)?.[1];
+    const keys =
+      extension === undefined ? [name, protobuf.util.camelCase(name)] : [`.${extension}`, `.${fullName(extension) ?? ''}`];
+    const key = keys.find((one) => fieldOf(resolvedType, one));
     const found = key === undefined ? undefined : fieldOf(resolvedType, key);
-    return key === undefined || found === undefined ? [name, element] : [key, typedValue(found, element)];
+    return key === undefined || found === undefined ? [name, element] : [key, typedValue(found, element, fullName)];
   });
   return Object.fromEntries(entries.filter(([key, one]) => !isImplicitZero(fieldOf(resolvedType, key), one)));
 }

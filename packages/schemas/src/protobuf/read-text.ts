@@ -211,14 +211,19 @@ function wellNamed(options: ReadonlyMap<string, OptionValue>, pattern = optionNa
   return Object.fromEntries(options);
 }
 
-/** Nests an enum value's options, which protobufjs returns under flat paths such as `(a.b).c`. */
+/** Nests an enum value's options, which protobufjs returns under flat paths such as `(a.b).c.[d.e]`. */
 function flatOptions(flat: Readonly<Record<string, unknown>> | undefined, source: MaskedSource): Options | undefined {
   if (flat === undefined) return undefined;
-  const options = new Map<string, OptionValue>();
+  const options: Record<string, unknown> = {};
   for (const [path, value] of Object.entries(flat)) {
-    const [, name = path, rest = ''] = /^(\([^)]*\)|[^.]*)\.?(.*)/s.exec(path) ?? [];
-    const whole = (options.get(name) ?? {}) as Record<string, unknown>;
-    options.set(name, (rest === '' ? value : protobuf.util.setProperty(whole, rest, value as object)) as OptionValue);
+    const names = path.match(/\([^()]*\)|\[[^[\]]*\]|[^.]+/g) ?? [];
+    let message = options;
+    for (const name of names.slice(0, -1)) {
+      if (!Object.hasOwn(message, name)) message[name] = {};
+      if (typeof message[name] !== 'object') throw new InvalidSchemaError(`the schema sets the option ${name} twice`);
+      message = message[name] as Record<string, unknown>;
+    }
+    message[names.at(-1) ?? path] = value;
   }
-  return source.restore(wellNamed(options)) as Options;
+  return wellNamed(new Map(Object.entries(source.restore(options as Options))));
 }

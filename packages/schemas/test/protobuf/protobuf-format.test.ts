@@ -220,3 +220,41 @@ describe('name resolution in a .proto file', () => {
     assert.match(schema.normalized(), /\.a\.b\.A\.C x = 1;\n {2}\.a\.b\.C y = 2;\n {2}\.a\.b\.C z = 3;/);
   });
 });
+
+describe("an extension inside an option's name", () => {
+  const rules = `syntax = "proto2"; package acme.rules; import "google/protobuf/descriptor.proto";
+    message Text { optional int32 min_len = 1; extensions 1000 to max; }
+    message Rules { optional Text text = 1; extensions 1000 to max; }
+    extend Text { optional bool is_date = 1001; }
+    extend Rules { optional Text other = 1001; }
+    extend google.protobuf.FieldOptions { optional Rules field = 50001; }
+    extend google.protobuf.EnumValueOptions { optional Rules value = 50001; }`;
+  const schemaOf = (body: string): ProtobufSchema =>
+    parse(`syntax = "proto3"; package acme.shop; import "rules.proto"; ${body}`, { 'rules.proto': rules });
+  const declarations = {
+    field: (options: string) => `message M { string placed = 1 [${options.replaceAll('@', '(acme.rules.field)')}]; }`,
+    'enum value': (options: string) => `enum E { A = 0 [${options.replaceAll('@', '(acme.rules.value)')}]; }`,
+  };
+  const spellings = [
+    ['@.text.(acme.rules.is_date) = true', '@.text = { [acme.rules.is_date]: true }'],
+    ['@.text . ( .acme.rules.is_date ) = true', '@.text = { [acme.rules.is_date]: true }'],
+    ['@.text.(rules.is_date) = true, @.text.min_len = 3', '@.text = { min_len: 3 [acme.rules.is_date]: true }'],
+    ['@.(rules.other).(rules.is_date) = true', '@ = { [acme.rules.other] { [acme.rules.is_date]: true } }'],
+  ] as const;
+
+  for (const [kind, declare] of Object.entries(declarations)) {
+    it(`means the same as a message literal, for each ${kind}`, () => {
+      for (const [path, literal] of spellings) {
+        const schema = schemaOf(declare(path));
+        assert.match(schema.normalized(), /\[acme\.rules\.is_date\]: true/, path);
+        assert.equal(schema.normalized(), schemaOf(declare(literal)).normalized(), path);
+        assert.equal(schema.serialized(), schemaOf(declare(literal)).serialized(), path);
+      }
+    });
+  }
+
+  it('is accepted among the features of an edition', () => {
+    const { options } = readText('edition = "2023"; option features.(pb.cpp).legacy_closed_enum = true;');
+    assert.deepEqual(options, { features: { '[pb.cpp]': { legacy_closed_enum: true } } });
+  });
+});
