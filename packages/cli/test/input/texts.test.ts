@@ -118,7 +118,7 @@ test('an offset plan is read in both the export format and spreadsheet formats',
   const file = join(directory, 'plan.csv');
   const planOf = (text: string): (string | number)[][] => {
     writeFileSync(file, text);
-    return [...readPlanFile(file).values()].map((row) => [row.topic, row.partition, row.offset]);
+    return readPlanFile(file, 'billing').offsets.map((row) => [row.topic, row.partition, row.offset]);
   };
   const expected = [
     ['orders', 0, 5],
@@ -131,6 +131,17 @@ test('an offset plan is read in both the export format and spreadsheet formats',
   assert.deepEqual(planOf('\ufeff\r\n"Topic";"Partition";"New offset";\r\norders;0;5\r\na.b;12;700'), expected);
   assert.throws(() => planOf('topic,offset,partition\norders,5,0'), /line 1 is not topic,partition,offset: topic,offset/);
   assert.throws(() => planOf('orders,0,5\ntopic,partition,offset'), /line 2 is not topic,partition,offset/);
+  assert.deepEqual(planOf('# before the release\norders,0,5\n# orders,1,9\n"# a, b",,\na.b,12,700'), expected);
+  assert.deepEqual(planOf('\ufeffsep=;\r\ntopic;partition;offset\r\norders;0;5\r\na.b;12;700'), expected);
+  assert.deepEqual(planOf('orders,0.0,5.0\na.b,12,"700.00"'), expected);
+  assert.deepEqual(planOf('orders;0;5,0\na.b;12,0;700,00'), expected);
+  for (const offset of ['5.5', '5.000', '5,000', '1.2E+06']) {
+    assert.throws(() => planOf(`orders;0;1\norders;1;${offset}`), /line 2 is not topic,partition,offset/);
+  }
+
+  assert.deepEqual(planOf('group,topic,partition,offset\nbilling,orders,0,5\n#audit,orders,0,9\nbilling,a.b,12,700'), expected);
+  assert.deepEqual(readPlanFile(file, '#audit'), { offsets: [{ topic: 'orders', partition: 0, offset: 9 }], otherLines: 2 });
+  assert.throws(() => planOf('audit,orders,0,9'), /no offsets for group "billing", only for "audit"/);
 });
 
 test('a close name is suggested, but a distant one is not', () => {

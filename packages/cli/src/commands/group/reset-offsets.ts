@@ -31,6 +31,7 @@ import {
   uncommittedOption,
 } from '../../live-reset.ts';
 import { reportFailures } from '../../outcomes.ts';
+import type { Output } from '../../output/output.ts';
 import { expectWritten } from '../../output/stdout.ts';
 import { readPlanFile } from '../../offset-plan.ts';
 import { offerUndo, warnOfPlan, warnOfUnconfirmedReplay } from '../../reset-notes.ts';
@@ -64,7 +65,7 @@ export const command = defineCommand({
     if (args['all-topics'] && args.topic !== undefined) throw new UsageError('--topic and --all-topics are mutually exclusive');
     if (args.wait !== undefined && !args.live) throw new UsageError('--wait needs --live');
     const requested = liveSettingsOf(args);
-    const target = targetOf(args);
+    const target = targetOf(args, group, context.out);
     const timeProblem = epochTimeProblem(args['to-datetime'] ?? '');
     if (timeProblem !== null) context.out.warn(`--to-datetime: ${timeProblem}`);
     const cluster = await context.connect();
@@ -144,7 +145,7 @@ interface TargetArgs {
   readonly 'to-group': string | undefined;
 }
 
-function targetOf(args: TargetArgs): ResetTarget {
+function targetOf(args: TargetArgs, group: string, out: Output): ResetTarget {
   const targets: ResetTarget[] = [];
   if (args['to-earliest']) targets.push({ kind: 'earliest' });
   if (args['to-latest']) targets.push({ kind: 'latest' });
@@ -155,7 +156,11 @@ function targetOf(args: TargetArgs): ResetTarget {
     targets.push({ kind: 'timestamp', timestamp: parseTimestamp(args['to-datetime'], '--to-datetime') });
   if (args['by-duration'] !== undefined)
     targets.push({ kind: 'timestamp', timestamp: Date.now() - parseDuration(args['by-duration'], '--by-duration') });
-  if (args['from-file'] !== undefined) targets.push({ kind: 'offsets', offsets: [...readPlanFile(args['from-file']).values()] });
+  if (args['from-file'] !== undefined) {
+    const { offsets, otherLines } = readPlanFile(args['from-file'], group);
+    if (otherLines > 0) out.warn(`--from-file: ${otherLines} line(s) belong to other groups, which this command does not reset`);
+    targets.push({ kind: 'offsets', offsets });
+  }
   if (args['to-group'] !== undefined) targets.push({ kind: 'group', groupId: args['to-group'] });
   const target = targets[0];
   if (target === undefined || targets.length > 1) {
