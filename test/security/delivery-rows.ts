@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import {
   alterConfigs,
   alterScheduledRecords,
+  alterShareOffsets,
   apis,
   createQueue,
   deleteQueue,
@@ -10,6 +11,7 @@ import {
   describeShareBacklog,
   JobAdmin,
   listScheduledRecords,
+  listTopics,
   parseQueueOptions,
   ShareConsumer,
 } from '@jackdaw/client';
@@ -210,12 +212,40 @@ export const deliveryRows: Rows = {
     assert.equal(await red.console.errorOf('POST', '/queues/blue.mail/add', { value: '1' }), '403 TOPIC_AUTHORIZATION_FAILED');
     // The brokers enforce the protection of topics whose configs red may not describe.
     await grant(allow('red', 'DESCRIBE_CONFIGS', 'GROUP:blue.mail'));
+    await grant(allow('red', 'DELETE', 'TOPIC:dlq.blue.mail'), allow('red', 'DELETE', 'TOPIC:blue.mail.schedule'));
     for (const name of ['dlq.blue.mail', 'blue.mail.schedule']) {
       await alterConfigs(admin.kafka, { type: 'topic', name }, [{ key: 'jackdaw.protected', value: 'true', operation: 'set' }]);
       await tenants.settle();
       await assert.rejects(jobs.purge({ dead: name.startsWith('dlq.'), validateOnly: true }), { codeName: 'POLICY_VIOLATION' });
       await assert.rejects(deleteQueue(red.kafka, 'blue.mail'), { codeName: 'POLICY_VIOLATION' });
     }
+  },
+
+  'Delete a queue': async ({ red, admin, grant, settle }) => {
+    const topics = ['blue.doomed', 'blue.doomed.schedule', 'dlq.blue.doomed', 'dlq.blue.doomed.redrive'];
+    const remaining = async () => (await listTopics(admin.kafka)).filter(({ name }) => topics.includes(name)).length;
+    const protect = async (name: string, value: string): Promise<void> => {
+      await alterConfigs(admin.kafka, { type: 'topic', name }, [{ key: 'jackdaw.protected', value, operation: 'set' }]);
+      await settle();
+    };
+    await createQueue(admin.kafka, 'blue.doomed', parseQueueOptions({ partitions: 1 }));
+    await settle();
+    await alterShareOffsets(admin.kafka, 'blue.doomed', [{ topic: 'blue.doomed', partition: 0, offset: 0 }]);
+    await grant(allow('red', 'ALTER_CONFIGS', 'GROUP:blue.doomed'), allow('red', 'DESCRIBE', 'GROUP:blue.doomed'));
+    await protect('dlq.blue.doomed', 'true');
+    await grant(allow('red', 'DELETE', 'TOPIC:blue.doomed*'));
+    await assert.rejects(deleteQueue(red.kafka, 'blue.doomed'), { message: /^cannot delete topic dlq/, isPartial: false });
+    await grant(allow('red', 'DELETE', 'TOPIC:dlq.blue.doomed*'));
+    await assert.rejects(deleteQueue(red.kafka, 'blue.doomed'), {
+      codeName: 'POLICY_VIOLATION',
+      message: /on dlq.blue.doomed\.$/,
+    });
+    await protect('dlq.blue.doomed', 'false');
+    await assert.rejects(deleteQueue(red.kafka, 'blue.doomed'), { message: /^cannot delete group/, isPartial: false });
+    assert.equal(await remaining(), 4);
+    await grant(allow('red', 'DELETE', 'GROUP:blue.doomed'));
+    await deleteQueue(red.kafka, 'blue.doomed');
+    assert.equal(await remaining(), 0);
   },
 
   'Redrive dead letters': async (tenants) => {

@@ -36,6 +36,10 @@ export async function expectUnprotected(cluster: Cluster, topics: readonly strin
     (_, i) => described[i]?.entries.some(({ name, value }) => name === protectedKey && value?.toLowerCase() === 'true') === true,
   );
   if (names.length === 0) return !described.some(({ error }) => error?.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-  const remedy = `To allow it, first set ${protectedKey}=false on ${names.join(', ')}.`;
-  throw new KafkaError(ErrorCode.POLICY_VIOLATION, `The queue has a protected topic, so nothing was changed. ${remedy}`);
+  throw protectedQueueError(names);
+}
+
+export function protectedQueueError(protectedTopics: readonly string[]): KafkaError {
+  const remedy = `To allow it, first set ${protectedKey}=false on ${protectedTopics.join(', ')}.`;
+  return new KafkaError(ErrorCode.POLICY_VIOLATION, `The queue has a protected topic, so nothing was changed. ${remedy}`);
 }

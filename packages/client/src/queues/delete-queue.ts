@@ -1,5 +1,5 @@
 /** Deletes a queue's topics and its group. The group's configs go last, so that a second call can finish after a failure. */
-import { ErrorCode, queueNames, redriveLogOf } from '@jackdaw/protocol';
+import { apis, ErrorCode, queueNames, redriveLogOf } from '@jackdaw/protocol';
 import { alterConfigs, describeConfigs } from '../admin/configs.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import { deleteGroups } from '../admin/groups.ts';
@@ -7,14 +7,14 @@ import type { Outcome } from '../admin/outcome.ts';
 import { describeShareGroup } from '../admin/share-groups.ts';
 import { deleteTopics } from '../admin/topics.ts';
 import type { Cluster } from '../cluster.ts';
-import { KafkaError, UnsupportedError } from '../errors.ts';
-import { checkPurge, expectUnprotected } from './check-purge.ts';
+import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
+import { checkPurge, expectUnprotected, protectedQueueError } from './check-purge.ts';
 import { findQueues } from './find-queues.ts';
 import { QueueError, unknownQueue } from './queue-error.ts';
 
 const alreadyDeleted: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.GROUP_ID_NOT_FOUND]);
 
-/** Returns the names of the queue's topics. Changes nothing if the queue has workers or a protected topic. */
+/** Returns the names of the queue's topics. Changes nothing if it has workers or a protected topic, or an ACL is missing. */
 export async function deleteQueue(cluster: Cluster, name: string, { validateOnly = false } = {}): Promise<string[]> {
   const { topic, scheduleTopic, deadLetterTopic, groupId } = queueNames(name);
   const topics = [topic, scheduleTopic, deadLetterTopic, redriveLogOf(deadLetterTopic)];
@@ -23,8 +23,11 @@ export async function deleteQueue(cluster: Cluster, name: string, { validateOnly
   if (described?.error !== undefined) throw described.error;
   const configs = described?.entries.filter(({ source }) => source === 'group') ?? [];
   if ((await findQueues(cluster, [name]))[0] !== true) throw unknownQueue(name);
-  if (!(await expectUnprotected(cluster, topics))) await expectUnprotectedAtBroker(cluster, topic);
   const group = await describeShareGroup(cluster, groupId);
+  await validateDeletion(cluster, topics, group === null ? [] : [groupId]).catch(async (error: unknown) => {
+    if (!(error instanceof UnsupportedError)) throw error;
+    if (!(await expectUnprotected(cluster, topics))) await expectPurgeable(cluster, topic);
+  });
   if (group !== null && group.members.length > 0) {
     throw new QueueError('QUEUE_CONFLICT', `queue "${name}" has ${group.members.length} worker(s); nothing was deleted`, {
       hint: 'stop the workers first; one that has crashed counts for another 45 seconds',
@@ -40,8 +43,30 @@ export async function deleteQueue(cluster: Cluster, name: string, { validateOnly
   return topics;
 }
 
-/** Asks a broker about the topics whose configs the user may not describe. Without the ACLs for that, the deletion goes ahead. */
-async function expectUnprotectedAtBroker(cluster: Cluster, topic: string): Promise<void> {
+/** Throws UnsupportedError if the broker is of release 0.7.0 or earlier. */
+async function validateDeletion(cluster: Cluster, topicNames: readonly string[], groupIds: readonly string[]): Promise<void> {
+  const validate = async () => {
+    const response = await cluster.callAny(apis.validateDeletion, { topicNames, groupIds });
+    expectSuccess(response.errorCode);
+    return response;
+  };
+  const { rejectedTopics, rejectedGroups } = await cluster.retrying(validate, { what: 'validate the deletion of a queue' });
+  const protectedTopics = rejectedTopics.filter(({ errorCode }) => errorCode === ErrorCode.POLICY_VIOLATION);
+  if (protectedTopics.length > 0) throw protectedQueueError(protectedTopics.map(({ name }) => name));
+  for (const [kind, rejected] of Object.entries({ topic: rejectedTopics, group: rejectedGroups })) {
+    const outcomes = rejected.map(({ name, errorCode, errorMessage }) => ({
+      name,
+      error: new KafkaError(errorCode, errorMessage),
+    }));
+    expectDeleted(kind, outcomes, false);
+  }
+}
+
+/**
+ * Asks an older broker about the topics whose configs the user may not describe. Without the ACLs for a purge, the deletion goes
+ * ahead unchecked.
+ */
+async function expectPurgeable(cluster: Cluster, topic: string): Promise<void> {
   const jobs = await findTopic(cluster, topic);
   if (jobs === null) return;
   await checkPurge(cluster, jobs, 'wholeQueue').catch((error: unknown) => {

@@ -108,6 +108,7 @@ export * from './own-share-locks.ts';
 export * from './own-sidelining.ts';
 export * from './own-tiers.ts';
 export * from './own-topic-usage.ts';
+export * from './own-validate-deletion.ts';
 export * from './consumer-group-records.ts';
 export * from './consumer-protocol.ts';
 export * from './coordinator-records.ts';

@@ -73,6 +73,7 @@ import { unregisterControllerHandler } from '../94-unregister-controller.ts';
 import { alterPartitionReassignmentsHandler, listPartitionReassignmentsHandler } from '../45-reassignments.ts';
 import { describeClientsHandler } from '../../features/telemetry/api/describe-clients.ts';
 import { describeTopicUsageHandler } from '../../features/usage/api/describe-topic-usage.ts';
+import { validateDeletionHandler } from '../validate-deletion.ts';
 import { describeHealthHandler } from '../describe-health.ts';
 import { describeLimitsHandler } from '../describe-limits.ts';
 import { describePrincipalHandler } from '../describe-principal.ts';
@@ -192,6 +193,7 @@ export const handlers: readonly ApiHandler[] = [
   describeBackupHandler,
   describeClientsHandler,
   describeTopicUsageHandler,
+  validateDeletionHandler,
   describeLimitsHandler,
   describeHealthHandler,
   updateShareLocksHandler,

@@ -116,6 +116,7 @@ export const apisWithoutRule: Readonly<Record<string, readonly (keyof typeof Api
     'DescribeBackup',
     'DescribeClients',
     'DescribeTopicUsage',
+    'ValidateDeletion',
     'DescribeLimits',
     'DescribeHealth',
     'DescribeDeduplication',
