@@ -281,7 +281,7 @@ export const faults: readonly Fault[] = [
     samples: () => ({ [stalledSeconds]: 330 }),
     withinMinutes: 1,
     labels: { instance, group: 'billing' },
-    summary: 'billing has made no progress for 5m 30s',
+    summary: 'billing has made no progress in a partition for 5m 30s',
   },
   {
     title: 'a limit that is used to 80 %',

@@ -406,7 +406,14 @@ export {
   type LagPoint,
   type LagStatus,
 } from './admin/group-lag.ts';
-export { ageOfRecord, catchUpMsOf, defaultStuckAfterMs, type LagTrend, type LagWarning } from './admin/lag-assessment.ts';
+export {
+  ageOfRecord,
+  catchUpMsOf,
+  defaultStuckAfterMs,
+  warningsOf,
+  type LagTrend,
+  type LagWarning,
+} from './admin/lag-assessment.ts';
 export { describeShareBacklog, describeShareProgress, type ShareBacklog } from './admin/share-backlog.ts';
 export {
   supportsJobFeatures,

@@ -38,6 +38,7 @@ import { OffsetStore } from './offsets/offset-store.ts';
 import { deleteGroups, expireOffsets, offsetDelete, removeDeletedTopics } from './offsets/remove-offsets.ts';
 import { endOffsetsOfTransaction, transactionalCommit } from './offsets/transactional-commit.ts';
 import { TransactionalOffsets } from './offsets/transactional-offsets.ts';
+import { partitionOwnersOf, type OwnerLookup } from './partition-owners.ts';
 import { joinGroupError, leaveGroupError, offsetFetchError, syncGroupError } from './responses.ts';
 import type { GroupShardApi, Reply } from './shard-api.ts';
 import type { ShardState } from './shard-state.ts';
@@ -468,6 +469,15 @@ export class GroupShard implements GroupShardApi {
   /** Returns null if the group does not exist or the shard is not active. */
   group(groupId: string): GroupView | null {
     return this.#phase === 'active' ? (this.#state.groups.outline(groupId) ?? null) : null;
+  }
+
+  partitionOwnersOf(groupId: string): OwnerLookup {
+    return this.#phase === 'active' ? partitionOwnersOf(this.#state, groupId) : () => null;
+  }
+
+  /** Returns the known topics of a group that may be a Kafka Streams application, and null for any other group. */
+  streamsTopicsOf(groupId: string): readonly string[] | null {
+    return this.#phase === 'active' ? streamsTopicsOf(this.#state, groupId) : null;
   }
 
   /** Estimated bytes of memory that the request would add. */

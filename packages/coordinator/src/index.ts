@@ -85,3 +85,4 @@ export {
 } from './share-state/types.ts';
 export type { GroupGrowth } from './group-size.ts';
 export type { CommitEffect } from './types.ts';
+export type { OwnerLookup } from './partition-owners.ts';

@@ -259,7 +259,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.group }} has made no progress for {{ $value | humanizeDuration }}'
+          summary: '{{ $labels.group }} has made no progress in a partition for {{ $value | humanizeDuration }}'
           runbook_url: docs/build/groups.md#a-stuck-consumer
       - alert: LimitNearlyReached
         expr: last_over_time(jackdaw_limit_used[3m]) / last_over_time(jackdaw_limit_max[3m]) >= 0.8

@@ -68,6 +68,8 @@ export function reportWarnings(out: Output, lag: GroupLag): void {
 function warningText(warning: LagWarning, group: string, partitions: string, lag: LagStatus): string {
   const stalled = secondsText(lag.stalledSeconds);
   if (warning === 'stuck') return `${group} is stuck: it has made no progress in ${partitions} for up to ${stalled}`;
+  if (warning === 'slow')
+    return `${group} is slow: its consumers work on other partitions, and have left ${partitions} waiting for up to ${stalled}`;
   if (warning === 'stopped') return `${group} has no members, and has made no progress in ${partitions} for up to ${stalled}`;
   if (warning === 'deleted') return `${lag.deletedRecords} record(s) in ${partitions} were deleted before ${group} read them`;
   if (warning === 'beyond-end') {

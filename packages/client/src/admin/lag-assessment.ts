@@ -16,11 +16,11 @@ export interface LagMeasurement {
 export type LagTrend = 'caught-up' | 'shrinking' | 'steady' | 'growing';
 
 /**
- * `stuck`: the group has members, but makes no progress in a partition with unread records. `stopped`: the same without members.
- * `retention`: unread records will soon be deleted. `deleted`: that has happened. `beyond-end`: a committed offset is above
- * the end of its partition.
+ * `stuck`: the group has members, but makes no progress in a partition with unread records. `slow`: the same, but the partition's
+ * consumer is working on a backlog in other partitions. `stopped`: the same without members. `retention`: unread records will
+ * soon be deleted. `deleted`: that has happened. `beyond-end`: a committed offset is above the end of its partition.
  */
-export type LagWarning = 'stuck' | 'stopped' | 'retention' | 'deleted' | 'beyond-end';
+export type LagWarning = 'stuck' | 'slow' | 'stopped' | 'retention' | 'deleted' | 'beyond-end';
 
 /** The default of Kafka's `max.poll.interval.ms`, within which a healthy consumer makes progress. */
 export const defaultStuckAfterMs = 300_000;
@@ -63,15 +63,19 @@ export function catchUpMsOf(measurement: LagMeasurement): number {
 export function warningsOf(
   {
     stalledMs,
+    blockedMs,
     retentionUsed,
     deletedRecords,
     offsetsBeyondEnd,
-  }: Readonly<Record<'stalledMs' | 'retentionUsed' | 'deletedRecords' | 'offsetsBeyondEnd', number>>,
+  }: Readonly<Record<'stalledMs' | 'blockedMs' | 'retentionUsed' | 'deletedRecords' | 'offsetsBeyondEnd', number>>,
   hasMembers: boolean,
   stuckAfterMs: number,
 ): LagWarning[] {
   const warnings: LagWarning[] = [];
-  if (stalledMs > 0 && stalledMs >= stuckAfterMs) warnings.push(hasMembers ? 'stuck' : 'stopped');
+  if (stalledMs > 0 && stalledMs >= stuckAfterMs) {
+    const isWaiting = blockedMs >= 0 && blockedMs < stuckAfterMs;
+    warnings.push(hasMembers ? (isWaiting ? 'slow' : 'stuck') : 'stopped');
+  }
   if (retentionUsed >= retentionWarningRatio) warnings.push('retention');
   if (deletedRecords > 0) warnings.push('deleted');
   if (offsetsBeyondEnd > 0) warnings.push('beyond-end');

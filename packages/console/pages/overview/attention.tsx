@@ -1,4 +1,4 @@
-// Names the stuck groups, the queues without workers and the topics with new dead letters. The panel is hidden while
+// Names the stuck and slow groups, the queues without workers and the topics with new dead letters. The panel is hidden while
 // there are none.
 import type { Attention as AttentionData, DeadLetterSummary, StalledGroup } from '../../src/contract.ts';
 import { count, plural } from '../format.ts';
@@ -35,7 +35,7 @@ export function Attention() {
         {moreGroups > 0 && (
           <li>
             <a href={linkTo(['groups'], { sort: 'lagSeconds', descending: 1 })}>
-              {plural(moreGroups, 'more group')} without progress
+              {plural(moreGroups, 'more group')} with a stalled partition
             </a>
           </li>
         )}
@@ -79,15 +79,16 @@ export function Attention() {
 }
 
 function GroupItem({ group }: { group: StalledGroup }) {
-  const { id, isShare, hasMembers, stalledSeconds, lag, partitions, stalledPartitions } = group;
+  const { id, isShare, hasMembers, lag, partitions, stalledPartitions } = group;
+  const isSlow = group.isSlow === true;
   return (
     <li>
-      <Badge tone={hasMembers ? 'bad' : 'warn'}>{hasMembers ? 'stuck' : 'stopped'}</Badge>
+      <Badge tone={hasMembers && !isSlow ? 'bad' : 'warn'}>{isSlow ? 'slow' : hasMembers ? 'stuck' : 'stopped'}</Badge>
       <p>
         <a href={linkTo(['groups', id])}>
           <Name text={id} />
         </a>{' '}
-        {hasMembers ? 'has made' : 'has no members, and has made'} no progress for {seconds(stalledSeconds ?? 0)}
+        {stallText(group)}
         {lag !== null && <span class="quiet"> · {plural(lag, 'record')} behind</span>}
       </p>
       {!isShare &&
@@ -101,6 +102,13 @@ function GroupItem({ group }: { group: StalledGroup }) {
       )}
     </li>
   );
+}
+
+function stallText({ hasMembers, isSlow, stalledSeconds, stalledPartitions }: StalledGroup): string {
+  const time = seconds(stalledSeconds ?? 0);
+  if (isSlow === true) return `is making progress, but a partition has waited ${time} for its turn`;
+  if (!hasMembers) return `has no members, and has made no progress for ${time}`;
+  return `has made no progress in ${plural(Math.max(1, stalledPartitions), 'partition')} for ${time}`;
 }
 
 function DeadLetterItem({ summary: { topic, count: total, newestAt, queue } }: { summary: DeadLetterSummary }) {

@@ -7,6 +7,7 @@ type Warning = GroupProgress['warnings'][number];
 
 const badges: Readonly<Record<Warning, readonly [Tone, string]>> = {
   stuck: ['bad', 'stuck'],
+  slow: ['warn', 'slow'],
   stopped: ['warn', 'stopped'],
   retention: ['warn', 'near retention'],
   deleted: ['bad', 'missed records'],
@@ -104,6 +105,8 @@ function warningText(
 ): string {
   const stalled = seconds(stalledSeconds ?? 0);
   if (warning === 'stuck') return `The group is stuck: a partition with unread records has made no progress for ${stalled}.`;
+  if (warning === 'slow')
+    return `The group is slow: a partition has waited ${stalled} while its consumer works on other partitions.`;
   if (warning === 'stopped') return `The group has no members, and has made no progress for ${stalled}.`;
   if (warning === 'deleted') return `The group missed ${plural(deletedRecords ?? 0, 'record')}, deleted before it read them.`;
   if (warning === 'beyond-end')

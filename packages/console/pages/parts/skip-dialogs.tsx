@@ -73,6 +73,9 @@ export function SkipDialog({ selection, group, onDone, onClose }: DialogProps & 
   const choice = useLiveChoice(group);
   const [first, last] = [records[0]?.offset ?? 0, records.at(-1)?.offset ?? 0];
   const aborted = records.filter(({ status }) => status === 'aborted').length;
+  const isWaiting = group.offsets.some(
+    (row) => row.topic === topic && row.partition === partition && row.warnings.includes('slow'),
+  );
   async function skip(): Promise<void> {
     const body: SkipRequest = { topic, partition, topicId, first, last, ...choice.fields, ...(copyTo !== '' && { copyTo }) };
     const { skipped, copied, committed, live } = await call<SkipResult>(['groups', groupId, 'skip'], { method: 'POST', body });
@@ -98,6 +101,7 @@ export function SkipDialog({ selection, group, onDone, onClose }: DialogProps & 
         <Name text={groupId} /> will continue at offset {last + 1}. The topic, its other partitions and other groups do not
         change.
       </p>
+      {isWaiting && <WaitingNote />}
       <div class="preview">
         <Table label="Records to skip" columns={recordColumns} rows={records} keyOf={({ offset }) => offset} />
       </div>
@@ -117,9 +121,21 @@ export function SkipDialog({ selection, group, onDone, onClose }: DialogProps & 
         </p>
       )}
       {group.members === 0 && (
-        <p class="quiet">Consumers that assign partitions themselves are not listed as members. Stop those too.</p>
+        <p class="quiet">
+          The group has no members. If a consumer assigns itself this partition without joining the group, stop it first, or its
+          next commit may undo the skip.
+        </p>
       )}
     </Dialog>
+  );
+}
+
+export function WaitingNote() {
+  return (
+    <p class="note warn">
+      This partition's consumer is working through other partitions, and has probably not reached these records. Skip one only if
+      the consumer has logged an error for it.
+    </p>
   );
 }
 

@@ -4,7 +4,7 @@ import type { GroupDetail, LiveReport, UnreadPage } from '../../src/contract.ts'
 import { count, plural, visibleLine } from '../format.ts';
 import { MessageList } from '../messages/message-list.tsx';
 import { LiveOwners } from '../parts/live-reset.tsx';
-import { CopyDialog, SkipDialog, type Selection } from '../parts/skip-dialogs.tsx';
+import { CopyDialog, SkipDialog, WaitingNote, type Selection } from '../parts/skip-dialogs.tsx';
 import { Badge, Command, Empty, Name, Problem } from '../parts/texts.tsx';
 import { clusterCommand, quoted } from '../state/command.ts';
 import { useApi } from '../state/query.ts';
@@ -36,6 +36,7 @@ export function UnreadRecords({ id }: { id: string }) {
   const unread = useApi<UnreadPage>(['groups', id, 'unread'], { query: { topic, partition, limit: limits[step] } });
   const page = unread.data;
   const current = group?.offsets.find((row) => row.topic === topic && String(row.partition) === partition);
+  const isWaiting = current?.warnings.includes('slow') === true;
   const [hasMoved, setHasMoved] = useState(false);
   useEffect(() => setHasMoved(false), [page]);
   useEffect(() => {
@@ -62,7 +63,7 @@ export function UnreadRecords({ id }: { id: string }) {
           Copy to a topic
         </button>
         {maySkip && (
-          <button type="button" class="small primary" onClick={() => open('skip', selection)}>
+          <button type="button" class={isWaiting ? 'small' : 'small primary'} onClick={() => open('skip', selection)}>
             {records.length === 1 ? 'Skip this record' : `Skip this and ${count(records.length - 1)} before it`}
           </button>
         )}
@@ -120,10 +121,11 @@ export function UnreadRecords({ id }: { id: string }) {
             </div>
           )}
           {!isReadOnly && group !== null && !maySkip && <p class="note">Skipping needs the READ operation on this group.</p>}
+          {isWaiting && <WaitingNote />}
           <h2>Next records</h2>
           <p class="quiet">
-            Consumers commit once per poll, so the record that fails may be a later one. Their log usually names its offset. With
-            max.poll.records=1 and a commit after each poll, the group stops exactly at it.
+            Before you skip a record, find its error in the consumer's log. Consumers commit a batch at a time, so the record that
+            fails may be a later one, and a consumer that is slow to finish its batch looks stuck too.
           </p>
           <MessageList
             key={page.records[0].offset}

@@ -5,7 +5,7 @@ import type { Message } from './messages.ts';
 export interface PartitionProgress {
   /** The age of the oldest unread record. */
   readonly lagSeconds: number | null;
-  readonly warnings: readonly ('stuck' | 'stopped' | 'retention' | 'deleted' | 'beyond-end')[];
+  readonly warnings: readonly ('stuck' | 'slow' | 'stopped' | 'retention' | 'deleted' | 'beyond-end')[];
 }
 
 export interface GroupProgress extends PartitionProgress {
@@ -279,6 +279,8 @@ export interface StalledGroup {
   readonly id: string;
   readonly isShare: boolean;
   readonly hasMembers: boolean;
+  /** Present if the stalled partitions only wait for consumers that work on other ones. `partitions` is then empty. */
+  readonly isSlow?: true;
   readonly stalledSeconds: number | null;
   readonly lag: number | null;
   readonly stalledPartitions: number;

@@ -43,25 +43,33 @@ function isStalled({ warnings }: LagStatus): boolean {
   return warnings.includes('stuck') || warnings.includes('stopped');
 }
 
+function isSlow({ warnings }: LagStatus): boolean {
+  return warnings.includes('slow');
+}
+
 async function stalledGroupsOf({ stats, withClient }: Call, stuckAfterMs: number): Promise<Attention['stalledGroups']> {
   const lags = await withClient((cluster) => orUnknown(listGroupLags(cluster, { stuckAfterMs })));
   if (lags === null) return null;
-  // List stuck groups, which have members, before stopped ones, and the most recent stalls first. Abandoned groups thus come
-  // last.
-  const rankOf = ({ warnings }: LagStatus): number => (warnings.includes('stuck') ? 0 : 1);
+  // List stuck groups first and slow ones last, and among equals the most recent stalls first, so that abandoned groups do not
+  // crowd out one that has just stopped.
+  const rankOf = (lag: LagStatus): number => (lag.warnings.includes('stuck') ? 0 : isSlow(lag) ? 2 : 1);
   const stalled = [...lags.values()]
-    .filter(isStalled)
+    .filter((lag) => isStalled(lag) || isSlow(lag))
     .sort((a, b) => rankOf(a) - rankOf(b) || (a.stalledSeconds ?? 0) - (b.stalledSeconds ?? 0));
   const items: StalledGroup[] = [];
-  for (const { groupId: id, warnings, stalledSeconds, lag } of stalled.slice(0, maxGroups)) {
-    const detail = await withClient((cluster) => orUnknown(describeGroupLag(cluster, id, { stuckAfterMs })));
+  for (const group of stalled.slice(0, maxGroups)) {
+    const { groupId: id, warnings, stalledSeconds, lag } = group;
+    const detail = isSlow(group)
+      ? null
+      : await withClient((cluster) => orUnknown(describeGroupLag(cluster, id, { stuckAfterMs })));
     const partitions = (detail?.partitions ?? [])
       .filter(isStalled)
       .sort((a, b) => (b.stalledSeconds ?? 0) - (a.stalledSeconds ?? 0));
     items.push({
       id,
       isShare: stats.groups.get(id)?.isShare === true,
-      hasMembers: warnings.includes('stuck'),
+      hasMembers: !warnings.includes('stopped'),
+      ...(isSlow(group) && { isSlow: true }),
       stalledSeconds,
       lag,
       stalledPartitions: partitions.length,

@@ -4,7 +4,20 @@
  */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
-import { array, boolean, float64, int16, int32, int64, message, nullable, ownTag, string, tagged } from '../schema.ts';
+import {
+  array,
+  boolean,
+  float64,
+  int16,
+  int32,
+  int64,
+  message,
+  nullable,
+  ownTag,
+  string,
+  tagged,
+  withDefault,
+} from '../schema.ts';
 
 const describeKey = 20_013;
 const historyKey = 20_014;
@@ -29,6 +42,8 @@ const lagFields = {
   deletedRecords: float64,
   /** How far the committed offset is above the end of the partition. */
   offsetsBeyondEnd: float64,
+  /** The part of `stalledMs` since the consumer last worked on a backlog in another partition. Releases up to 0.7.0 omit it. */
+  blockedMs: tagged(ownTag, withDefault(float64, -1)),
 };
 
 export const describeGroupLagRequest = message(

@@ -1,6 +1,6 @@
 /** Lists the groups that this broker coordinates, with their position in every partition that counts toward their lag. */
 import { noOwner, type Slices } from '@jackdaw/base';
-import type { GroupShard } from '@jackdaw/coordinator';
+import type { GroupShard, OwnerLookup } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { groupPositions, positionsOfGroup, type GroupPositions } from '../../core/groups/group-positions.ts';
 import { shareGroupPartitions } from '../../core/groups/share-group-partitions.ts';
@@ -15,6 +15,8 @@ export interface CoordinatedGroup {
   readonly hasKnownTopics: boolean;
   /** The group's position in each partition. The partitions of a topic are adjacent in the list. */
   readonly positions: readonly Position[];
+  /** Decodes the members' assignments, so call it only when needed. */
+  readonly findOwners: () => OwnerLookup;
 }
 
 /** Bounds the group ids in one ReadSharePositions request. */
@@ -48,7 +50,14 @@ export async function coordinatedGroups(
     if (members > 0) activePartitions += positions?.length ?? 0;
     if (positions === null) continue;
     room -= positions.length;
-    groups.push({ id, isShare, hasMembers: members > 0, hasKnownTopics, positions });
+    groups.push({
+      id,
+      isShare,
+      hasMembers: members > 0,
+      hasKnownTopics,
+      positions,
+      findOwners: () => shard.partitionOwnersOf(id),
+    });
   }
   // Report only the partitions of groups with members as the pool's usage, because empty groups give way when room is needed.
   if (only === undefined) broker.limits.ledgerOf('lagPartitions').set(noOwner, activePartitions);

@@ -12,6 +12,7 @@ import type { CoordinatedGroup } from './coordinated-groups.ts';
 import { peerTimeoutMs, type LagBroker } from './lag-broker.ts';
 import { measureOffsets } from './measure-offsets.ts';
 import { PartitionLag, type MeasurementContext, type Position } from './partition-lag.ts';
+import { markWaitingPartitions } from './waiting-partitions.ts';
 
 export interface MeasuredGroup extends MeasurementContext {
   readonly id: string;
@@ -51,12 +52,17 @@ export async function measureGroups(
   const unread = all.filter(({ needsDiskRead }) => needsDiskRead);
   await queryLeaders(broker, leastRecentlyRead(unread, maxDiskReads), true, slices);
   const [wallMs, monotonicMs] = [broker.clock.wallMs(), broker.clock.monotonicMs()];
-  return groups.map(({ id, isShare, hasMembers, hasKnownTopics }, i) => {
+  const measured: MeasuredGroup[] = [];
+  for (const [i, { id, isShare, hasMembers, hasKnownTopics, findOwners }] of groups.entries()) {
+    if (slices.isOver) await new Promise<void>(slices.next);
     const partitions = byGroup[i] ?? [];
     // A queue is not stalled while a job runs, however long. Jobs in its other partitions may be waiting for the same worker.
     if (isShare && partitions.some((one) => one.hasRunningJob && one.topic === id)) for (const one of partitions) one.endStall();
-    return { id, isShare, hasMembers, hasKnownTopics, partitions, wallMs, monotonicMs };
-  });
+    const group = { id, isShare, hasMembers, hasKnownTopics, partitions, wallMs, monotonicMs };
+    if (hasMembers && !isShare) markWaitingPartitions(group, findOwners);
+    measured.push(group);
+  }
+  return measured;
 }
 
 /** Finds a partition in the previous measurement, where it usually has the same index. */

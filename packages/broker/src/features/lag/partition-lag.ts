@@ -20,6 +20,8 @@ export interface Lag {
   readonly lagRecords: number;
   readonly lagMs: number;
   readonly stalledMs: number;
+  /** The part of `stalledMs` since the partition's consumer last worked on a backlog in another partition. */
+  readonly blockedMs: number;
   readonly retentionUsed: number;
   readonly expiresInMs: number;
   readonly deletedRecords: number;
@@ -57,6 +59,10 @@ export class PartitionLag implements Position {
   #searchedOffset = -1;
   /** The monotonic time since which there have been unread records and no progress. */
   #stalledSinceMs: number | null = null;
+  /** The monotonic time at which the stall was last explained by the consumer's work in another partition. */
+  #waitedAtMs: number | null = null;
+  /** The timestamp of the first record that the group has finished since the previous measurement, or negative. */
+  #finishedTimestampMs: number = unreadTimestamps.missing;
 
   /** `previous` is the last measurement of the same group and partition. */
   constructor({ topic, partition, offset, finished }: Position, previous: PartitionLag | undefined) {
@@ -68,6 +74,8 @@ export class PartitionLag implements Position {
     const progress = offset + finished - previous.offset - previous.finished;
     this.consumed = previous.consumed + (progress > 0 && previous.offset >= 0 ? progress : 0);
     if (progress === 0) this.#stalledSinceMs = previous.#stalledSinceMs;
+    if (progress > 0) this.#finishedTimestampMs = previous.#timestampMs;
+    this.#waitedAtMs = previous.#waitedAtMs;
     // If the group's offset was reset to an earlier record, do not reuse the previous timestamp, which would understate the lag.
     if (offset < previous.offset) return;
     this.#timestampMs = previous.#timestampMs;
@@ -104,12 +112,32 @@ export class PartitionLag implements Position {
     this.#stalledSinceMs = this.#hasUnread ? (this.#stalledSinceMs ?? Math.floor(nowMs)) : null;
   }
 
+  /** True also if the partition's leader did not respond. */
+  get mayHaveUnread(): boolean {
+    return !this.#isReported || this.#hasUnread;
+  }
+
   endStall(): void {
     this.#stalledSinceMs = null;
   }
 
+  /** The age of the oldest record that the group has finished since the previous measurement, or 0 if there is none. */
+  finishedAgeMs({ wallMs }: MeasurementContext): number {
+    return ageOfRecord(this.#finishedTimestampMs, wallMs) ?? 0;
+  }
+
+  stalledMs({ monotonicMs }: MeasurementContext): number {
+    return Math.max(0, Math.round(monotonicMs - (this.#stalledSinceMs ?? monotonicMs)));
+  }
+
+  /** Records that the partition is only waiting for its consumer, which is busy with another one. */
+  markWaiting({ monotonicMs }: MeasurementContext): void {
+    this.#waitedAtMs = Math.floor(monotonicMs);
+  }
+
   /** Returns the lag as of the measurement. A share group skips deleted records, so they do not count as its lag. */
-  lag({ isShare, wallMs, monotonicMs }: MeasurementContext): Lag {
+  lag(context: MeasurementContext): Lag {
+    const { isShare, wallMs, monotonicMs } = context;
     if (!this.#isReported) return unknownLag;
     const [startOffset, endOffset] = [this.#startOffset, this.#endOffset];
     const position = this.offset + this.finished;
@@ -120,10 +148,12 @@ export class PartitionLag implements Position {
     const deletedRecords = hasMissedRecords ? Math.max(1, startOffset - position) : 0;
     const offsetsBeyondEnd = isShare ? 0 : Math.max(0, this.offset - endOffset);
     if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords, offsetsBeyondEnd };
+    const stalledMs = this.stalledMs(context);
     return {
       lagRecords,
       lagMs: ageOfRecord(this.#timestampMs, wallMs) ?? Number.NaN,
-      stalledMs: Math.max(0, Math.round(monotonicMs - (this.#stalledSinceMs ?? monotonicMs))),
+      stalledMs,
+      blockedMs: Math.min(stalledMs, Math.floor(monotonicMs - (this.#waitedAtMs ?? -Infinity))),
       retentionUsed: this.#retentionUsed,
       expiresInMs: this.#expiresInMs < 0 ? Number.NaN : this.#expiresInMs,
       deletedRecords,
@@ -149,6 +179,7 @@ export const noLag: Lag = {
   lagRecords: 0,
   lagMs: 0,
   stalledMs: 0,
+  blockedMs: 0,
   retentionUsed: 0,
   expiresInMs: Number.NaN,
   deletedRecords: 0,
@@ -159,6 +190,7 @@ export const unknownLag: Lag = {
   lagRecords: Number.NaN,
   lagMs: Number.NaN,
   stalledMs: Number.NaN,
+  blockedMs: Number.NaN,
   retentionUsed: Number.NaN,
   expiresInMs: Number.NaN,
   deletedRecords: Number.NaN,
@@ -172,6 +204,7 @@ export function addLag(a: Lag, b: Lag): Lag {
     lagRecords: a.lagRecords + b.lagRecords,
     lagMs: Math.max(a.lagMs, b.lagMs),
     stalledMs: knownOr(Math.max(a.stalledMs, b.stalledMs), a.stalledMs, b.stalledMs),
+    blockedMs: knownOr(Math.max(a.blockedMs, b.blockedMs), a.blockedMs, b.blockedMs),
     retentionUsed: knownOr(Math.max(a.retentionUsed, b.retentionUsed), a.retentionUsed, b.retentionUsed),
     expiresInMs: nearer.expiresInMs,
     deletedRecords: knownOr(a.deletedRecords + b.deletedRecords, a.deletedRecords, b.deletedRecords),
