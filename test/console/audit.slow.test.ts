@@ -21,7 +21,10 @@ test(
     const browser = await startBrowser();
     context.after(() => browser.close());
     const address = `http://127.0.0.1:${cluster.broker(1).broker?.adminPort}/#/`;
-    const { page, faults } = await openPage(browser, `${address}audit?limit=2`, { viewport: { width: 390, height: 844 } });
+    const { page, faults } = await openPage(browser, `${address}audit?limit=2`, {
+      viewport: { width: 390, height: 844 },
+      timezoneId: 'Asia/Kolkata',
+    });
     const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
 
     await page.getByText('2000 → <b>bold</b>').waitFor();
@@ -31,13 +34,18 @@ test(
     await page.getByLabel('Resource').fill('orders');
     await click('Search');
     await page.getByText('1000 → 2000').waitFor();
-    await page.getByLabel('Until').fill('2020-01-01T00:00');
+    await page.getByLabel('Until (UTC+5:30)').fill('2020-01-01T00:00');
     await click('Search');
     await page.getByText('No event matches.').waitFor();
 
     await page.goto(`${address}topics/orders/audit`);
     await page.getByText('1000 → 2000').waitFor();
     assert.equal(await page.locator('tbody tr').count(), 3);
+    await page.setViewportSize({ width: 1366, height: 768 });
+    const row = page.locator('tbody tr').first();
+    assert.match(await row.locator('time').innerText(), /^\S+ \d\d:\d\d:\d\d\sUTC\+5:30$/);
+    const lines = await row.getByText('ANONYMOUS').evaluate((name) => name.getClientRects().length);
+    assert.equal(lines, 1);
     assert.deepEqual(faults, []);
   },
 );

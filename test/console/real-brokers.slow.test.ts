@@ -14,7 +14,7 @@ const partitions = 6;
 /** The offset reset modes, each with its input field and the value to type. */
 const resets = [
   ['offset', 'Offset', '0'],
-  ['time', 'Time', '2026-01-01T00:00:00'],
+  ['time', /^Time \(UTC/, '2026-01-01T00:00:00'],
   ['shift', 'Records', '-1'],
 ] as const;
 

@@ -32,7 +32,8 @@ test('records are found with an expression and resent, on a phone', { skip: noBr
   await click('Live');
   await page.getByLabel('Expression').fill('json.amount >= 50');
   await page.getByText(/Left out 1 record .* 0:300, the field amount is missing/).waitFor();
-  assert.deepEqual(await page.locator('.message-headings span').allInnerTexts(), ['Time', 'Partition:offset', 'Key', 'Value']);
+  const headings = await page.locator('.message-headings span').allInnerTexts();
+  assert.match(headings.join('|'), /^Time \(UTC[+-]?[\d:]*\)\|Partition:offset\|Key\|Value$/);
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
 
   await preview('Resend all', 'retry');

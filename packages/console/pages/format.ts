@@ -81,13 +81,30 @@ const clockFormat = new Intl.DateTimeFormat('sv', {
   fractionalSecondDigits: 3,
 });
 
-/** Formats a timestamp as `2026-12-22 01:02:03.456`, in the browser's time zone. */
+/** Formats a timestamp as `2026-12-22 01:02:03.456 UTC+1`, in the browser's time zone. */
 export function exactTime(at: number): string {
-  return Number.isFinite(at) && Math.abs(at) < 8.64e15 ? clockFormat.format(at).replace(',', '.') : String(at);
+  return isTime(at) ? `${localTime(at)} ${zoneAt(at)}` : String(at);
+}
+
+/** Like `exactTime`, but without the zone, which the caller must show nearby. */
+export function localTime(at: number): string {
+  return isTime(at) ? clockFormat.format(at).replace(',', '.') : String(at);
 }
 
 export function clock(at: number): string {
-  return exactTime(at).slice(11);
+  return localTime(at).slice(11);
+}
+
+/** The browser's offset from UTC at that time, such as `UTC`, `UTC-5` or `UTC+5:30`. For an invalid time, the current offset. */
+export function zoneAt(at: number): string {
+  const minutes = -Math.round(new Date(isTime(at) ? at : Date.now()).getTimezoneOffset());
+  if (minutes === 0) return 'UTC';
+  const [hours, rest] = [Math.floor(Math.abs(minutes) / 60), Math.abs(minutes) % 60];
+  return `UTC${minutes < 0 ? '-' : '+'}${hours}${rest === 0 ? '' : `:${String(rest).padStart(2, '0')}`}`;
+}
+
+function isTime(at: number): boolean {
+  return Math.abs(at) < 8.64e15;
 }
 
 /** Matches control and bidirectional formatting characters, except whitespace and the joiners that scripts and emojis need. */

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Bytes, Message } from '../../src/contract.ts';
-import { bytes, clock, exactTime, visible, visibleLine } from '../format.ts';
+import { bytes, clock, exactTime, visible, visibleLine, zoneAt } from '../format.ts';
 import { Copy } from '../parts/texts.tsx';
 import { apiUrl } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
@@ -26,7 +26,7 @@ export function MessageList<Row extends Message>({ topic, messages, onOpen, isFi
     <ul class="messages" aria-label="Messages">
       {messages.length > 0 && (
         <li class="message-headings" aria-hidden="true">
-          <span>Time</span>
+          <span>Time ({zoneAt(messages[0]?.timestamp ?? Number.NaN)})</span>
           <span>Partition:offset</span>
           <span>Key</span>
           <span>Value</span>

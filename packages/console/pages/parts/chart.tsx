@@ -1,5 +1,6 @@
 // A chart with a title and the latest values. Screen readers announce those values instead of the plot.
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { zoneAt } from '../format.ts';
 import { lineChart, loadPlotter, type Line, type LineChart, type LineChartOptions } from './line-chart.ts';
 
 interface ChartLine<Point> extends Line {
@@ -77,6 +78,7 @@ export function Chart<Point extends { readonly at: number }>({
         })}
       </figcaption>
       <div class="plot" ref={element} aria-hidden="true" />
+      {hasData && latest !== undefined && <small class="zone">{zoneAt(latest.at)}</small>}
       {(hasFailed || !hasData) && <p class="no-data">{hasFailed ? 'Reload the page to see this chart.' : empty}</p>}
     </figure>
   );

@@ -1,6 +1,7 @@
 // Form fields with a label above and a hint below.
 import type { ComponentChildren } from 'preact';
 import { useId } from 'preact/hooks';
+import { zoneAt } from '../format.ts';
 
 interface FieldProps {
   readonly label: string;
@@ -21,7 +22,7 @@ export function Field({ label, hint, value, onText, type = 'text', autoComplete 
   const attributes: Readonly<Record<string, unknown>> = { type, ...rest, ...(type === 'datetime-local' ? { step: 1 } : {}) };
   return (
     <label class="field">
-      <span id={`${id}-name`}>{label}</span>
+      <span id={`${id}-name`}>{type === 'datetime-local' ? `${label} (${zoneAt(Date.parse(value))})` : label}</span>
       <input
         {...attributes}
         {...names}

@@ -16,6 +16,8 @@ export interface LineChart {
 
 const height = 150;
 const axisWidth = 68;
+/** Half the width of a time label, which is centered on its grid line and can be at the very end of the axis. */
+const rightPadding = 18;
 /** Grid line intervals: whole minutes on the x axis, and powers of two on the y axis, which suit both bytes and milliseconds. */
 const minutes = [60, 120, 300, 600, 1800, 3600, 7200];
 const binarySteps = [0.1, 0.2, 0.5, ...Array.from({ length: 50 }, (_none, power) => 2 ** power)];
@@ -64,7 +66,7 @@ export function lineChart(
     {
       width: Math.max(200, element.clientWidth),
       height,
-      padding: [8, 4, 0, 0],
+      padding: [8, rightPadding, 0, 0],
       cursor: { points: { size: 6 }, drag: { x: false, y: false } },
       legend: { show: false },
       scales: {

@@ -48,7 +48,7 @@ export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
       <h2>Restore points</h2>
       <div class="pair">
         <Field
-          label="Up to (local time)"
+          label="Up to"
           type="datetime-local"
           value={time}
           onText={(text) => {

@@ -40,9 +40,13 @@ export function When({ at }: { at: number }) {
   );
 }
 
+/** A table may wrap a longer name anywhere, but not one such as `ANONYMOUS`. */
+const maxUnbrokenLength = 12;
+
 /** Displays a client-supplied name with its invisible characters escaped. */
 export function Name({ text }: { text: string }) {
-  return <span class="name">{text === '' ? '(empty)' : visibleLine(text)}</span>;
+  const shown = text === '' ? '(empty)' : visibleLine(text);
+  return <span class={shown.length > maxUnbrokenLength ? 'name' : 'name unbroken'}>{shown}</span>;
 }
 
 /** Keeps a text on one line of a table cell. Its tooltip has the whole text. */

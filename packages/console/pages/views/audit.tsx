@@ -1,7 +1,7 @@
 // The Audit trail page, and the same search for one topic. The filters are stored in the URL, so that a search can be shared.
 import { useState } from 'preact/hooks';
 import type { AuditPage, AuditRow } from '../../src/contract.ts';
-import { count, exactTime, plural, visibleLine } from '../format.ts';
+import { count, localTime, zoneAt, plural, visibleLine } from '../format.ts';
 import { Field, Select } from '../parts/fields.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Badge, Empty, Name, type Tone } from '../parts/texts.tsx';
@@ -18,7 +18,8 @@ const columns: readonly Column<AuditRow>[] = [
     title: 'Time',
     cell: ({ time }) => (
       <time dateTime={time} title={time}>
-        {exactTime(Date.parse(time)).slice(0, 19)}
+        <span class="unbroken">{localTime(Date.parse(time)).slice(0, 19)}</span>
+        <div class="quiet">{zoneAt(Date.parse(time))}</div>
       </time>
     ),
   },
@@ -112,17 +113,17 @@ export function AuditSearch({ resource }: { resource?: string }) {
 
 function Filters({ hasResource, onSearch }: { hasResource: boolean; onSearch: () => void }) {
   const { query } = route.value;
-  const localTime = (name: string): string =>
+  const inputTime = (name: string): string =>
     query.has(name)
-      ? exactTime(Number(query.get(name)))
+      ? localTime(Number(query.get(name)))
           .slice(0, 19)
           .replace(' ', 'T')
       : '';
   const [user, setUser] = useState(query.get('user') ?? '');
   const [resource, setResource] = useState(query.get('resource') ?? '');
   const [outcome, setOutcome] = useState(query.get('outcome') ?? '');
-  const [since, setSince] = useState(localTime('since'));
-  const [until, setUntil] = useState(localTime('until'));
+  const [since, setSince] = useState(inputTime('since'));
+  const [until, setUntil] = useState(inputTime('until'));
   const search = (event: Event): void => {
     event.preventDefault();
     // The time inputs have no milliseconds. Add 999 ms to `until`, so that the search includes all of its last second.

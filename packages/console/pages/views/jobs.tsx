@@ -6,7 +6,7 @@ import { bytes, duration, exactTime, visible, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, Tabs } from '../parts/fields.tsx';
 import { Table, type Column } from '../parts/table.tsx';
-import { Badge, Clipped, Copy, Name, When, type Tone } from '../parts/texts.tsx';
+import { Badge, Copy, Name, When, type Tone } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { now } from '../state/live.ts';
 import { useApi } from '../state/query.ts';
@@ -158,7 +158,16 @@ function columnsOf(queue: string, isFull: boolean): Column<JobRow>[] {
     { id: 'key', title: 'Key', cell: ({ key }) => link('key', key) },
     { id: 'added', title: 'Added', cell: ({ addedMs }) => time(addedMs) },
     { id: 'failed', title: 'Failed', cell: ({ failedMs }) => time(failedMs) },
-    { id: 'data', title: 'Data', cell: ({ value }) => (isFull || value === null ? null : <Clipped text={value} />) },
+    {
+      id: 'data',
+      title: 'Data',
+      cell: ({ value }) =>
+        isFull || value === null ? null : (
+          <span class="name reason wide excerpt" title={visibleLine(value)}>
+            {visibleLine(shortened(value))}
+          </span>
+        ),
+    },
     { id: 'attempts', title: 'Attempts', isNumber: true, isMinor: true, cell: ({ attempts }) => attempts },
     { id: 'next', title: 'Next run', cell: nextRunOf },
     { id: 'waits', title: 'Waits for', cell: ({ waitsFor }) => link('id', waitsFor) },

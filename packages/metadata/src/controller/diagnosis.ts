@@ -152,6 +152,6 @@ function describeLag(id: NodeId, all: readonly Lag[]): Pick<Diagnosis, 'reason' 
   const lagMs = maxOf(lags.map((lag) => lag.lagMs));
   return {
     reason: 'slow',
-    detail: `it stores writes ${peers.length > 0 ? `from ${names} ` : ''}${lagMs} ms after other replicas`,
+    detail: `it stores writes ${peers.length > 0 ? `from ${names} ` : ''}about ${lagMs} ms after other replicas`,
   };
 }
