@@ -5,13 +5,16 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Cluster, describeTopicUsage, GroupConsumer } from '@jackdaw/client';
+import { Cluster, commitOffsets, describeTopicUsage, GroupConsumer } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { sharedBrowser } from './browser-test.ts';
 import { noBrowser, openPage } from './browser.ts';
 
 test("a topic's users are shown as text, and unused topics only for an observed time", { skip: noBrowser }, async (context) => {
-  const cluster = await startCluster({ topics: ['orders', 'forgotten'], config: { 'admin.port': 0, 'admin.host': '127.0.0.1' } });
+  const cluster = await startCluster({
+    topics: ['orders', 'forgotten', 'unread'],
+    config: { 'admin.port': 0, 'admin.host': '127.0.0.1' },
+  });
   const clientId = '<img src=x onerror=alert(1)>';
   const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers, clientId });
   const consumer = new GroupConsumer(client, { groupId: 'billing', topics: ['orders'], autoOffsetReset: 'earliest' });
@@ -20,7 +23,10 @@ test("a topic's users are shown as text, and unused topics only for an observed 
     await client.close();
     await cluster.stop();
   });
+  await cluster.produce('unread', ['one']);
   await cluster.produce('orders', ['one']);
+  const offsets = ['orders', 'unread'].map((topic) => ({ topic, partition: 0, offset: 0 }));
+  await commitOffsets(client, 'archive', { offsets });
   await cluster.waitFor('the record', async () => (await consumer.poll(200)).length > 0);
   const url = `http://127.0.0.1:${cluster.broker(1).broker?.adminPort}/#/topics`;
   const { page, faults } = await openPage(await sharedBrowser(), `${url}/orders?from=start`);
@@ -41,14 +47,16 @@ test("a topic's users are shown as text, and unused topics only for an observed 
 
   await page.getByRole('button', { name: 'Delete', exact: true }).click();
   await page.getByRole('dialog').getByText(`${clientId}, reader (User:ANONYMOUS at 127.0.0.1)`).waitFor();
+  await page.getByRole('dialog').getByText('group "archive" (unread records)').waitFor();
   await screenshot('usage-delete');
   await page.getByRole('button', { name: 'Cancel', exact: true }).click();
 
-  const unusedMs = async (): Promise<number> => (await describeTopicUsage(client, null)).topics.get('forgotten')?.unusedMs ?? 0;
+  const unusedMs = async (): Promise<number> => (await describeTopicUsage(client, null)).topics.get('unread')?.unusedMs ?? 0;
   await cluster.waitFor('an unused topic', async () => (await unusedMs()) >= 1_000);
   await page.goto(`${url}?unusedFor=1s`);
   await page.getByRole('link', { name: 'forgotten', exact: true }).waitFor();
-  await page.getByText('1–1 of 1 topics').waitFor();
+  await page.getByText('still needed by group "archive" (unread records)').waitFor();
+  await page.getByText('1–2 of 2 topics').waitFor();
   await screenshot('usage-unused');
 
   await page.getByRole('combobox', { name: /^Show/ }).selectOption('7d');

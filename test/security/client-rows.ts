@@ -58,7 +58,12 @@ export const clientRows: Record<string, (tenants: Tenants) => Promise<void>> = {
     assert.equal(await red.createTopic(topic), 'NONE');
     await settle();
     await red.produce(topic, 'one');
-    const consumer = new GroupConsumer(red.kafka, { groupId: 'red.usage', topics: [topic], autoOffsetReset: 'earliest' });
+    const consumer = new GroupConsumer(red.kafka, {
+      groupId: 'red.usage',
+      topics: [topic],
+      autoOffsetReset: 'earliest',
+      autoCommit: false,
+    });
     const seenBy = async ({ console }: User): Promise<string[]> => {
       const { items } = await console.get<TopicUsagePage>(`/topics/${topic}/usage`);
       return items.map(({ role, kind, user, name }) => `${role} ${user ?? name ?? kind}`).sort();
@@ -81,6 +86,9 @@ export const clientRows: Record<string, (tenants: Tenants) => Promise<void>> = {
       assert.deepEqual(await seenBy(blue), ['producer hidden', 'reader hidden']);
       const hidden = (await describeTopicUsage(blue.kafka, [topic])).topics.get(topic);
       assert.deepEqual([hidden?.unusedMs, hidden?.users.map(({ bytesPerSecond }) => bytesPerSecond)], [0, [null, null]]);
+      assert.deepEqual(hidden?.dependents, [{ kind: 'hidden', name: null }]);
+      const own = (await describeTopicUsage(red.kafka, [topic])).topics.get(topic);
+      assert.deepEqual(own?.dependents, [{ kind: 'group', name: 'red.usage' }]);
       await grant(acls[1]);
       assert.deepEqual(await seenBy(blue), everyone);
       await revoke(...acls);

@@ -1,14 +1,25 @@
-/** The warnings about a topic's users that `topic usage` and `topic delete` print. */
+/** The warnings about a topic's users and dependents, for the commands that show or delete topics. */
 import { errorMessageOf } from '@jackdaw/base';
-import { describeTopicUsage, UnsupportedError, type Cluster, type TopicUser, type UsageCoverage } from '@jackdaw/client';
+import {
+  describeDependent,
+  describeTopicUsage,
+  UnsupportedError,
+  type Cluster,
+  type TopicDependent,
+  type TopicUser,
+  type UsageCoverage,
+  type UsageReport,
+} from '@jackdaw/client';
+import { dependentResourceOf } from '@jackdaw/protocol';
 import { formatDuration } from './input/quantities.ts';
+import { shellQuote } from './invocation.ts';
 import { brokersText } from './moves/obstacles.ts';
 import type { Output } from './output/output.ts';
 import { escapeControls } from './output/table.ts';
 
 /** A user counts as current for Kafka's default `max.poll.interval.ms`, the time that a consumer may take between polls. */
 const currentUserMs = 300_000;
-const maxMentionedUsers = 5;
+const maxMentions = 5;
 
 /** Returns a warning for each kind of broker whose users are missing. */
 export function coverageWarnings({ unreachableBrokers, outdatedBrokers }: UsageCoverage): string[] {
@@ -19,21 +30,58 @@ export function coverageWarnings({ unreachableBrokers, outdatedBrokers }: UsageC
   ];
 }
 
-/** Warns about each topic that is in use. It never fails, because the caller's operation does not depend on it. */
-export async function warnAboutCurrentUsers(out: Output, cluster: Cluster, names: readonly string[]): Promise<void> {
+/** Only a warning, and no failure, because scripts have run these commands against such brokers. */
+export function warnOfUnknownDependents(out: Output, { brokersWithoutDependents: brokers }: UsageReport): void {
+  if (brokers.length > 0) out.warn(`${brokersText(brokers)} must be upgraded to report what depends on a topic`);
+}
+
+export function dependentsText(dependents: readonly TopicDependent[], max = maxMentions): string {
+  return abridge(
+    dependents.map((dependent) => asText(describeDependent(dependent))),
+    max,
+  );
+}
+
+export interface DeletionWarnings {
+  /** The queue that is deleted with the topics. */
+  readonly queue?: string;
+  /** False to warn only about the dependents. */
+  readonly mentionsUsers?: boolean;
+}
+
+/** Warns about each topic that is in use or needed. It never fails, because the deletion does not depend on it. */
+export async function warnBeforeDeletion(
+  out: Output,
+  cluster: Cluster,
+  names: readonly string[],
+  { queue, mentionsUsers = true }: DeletionWarnings = {},
+): Promise<void> {
   const report = await describeTopicUsage(cluster, names).catch((error: unknown) => {
     if (!(error instanceof UnsupportedError)) out.note(`cannot tell who uses the topics: ${errorMessageOf(error)}`);
     return null;
   });
   if (report === null) return;
-  for (const { name, users } of report.topics.values()) {
-    const current = users.filter(({ idleMs }) => idleMs < currentUserMs);
-    if (current.length === 0) continue;
-    const more = current.length > maxMentionedUsers ? `, and ${current.length - maxMentionedUsers} more` : '';
-    const mentioned = current.slice(0, maxMentionedUsers).map(mentionOf).join(', ');
-    out.warn(`topic "${name}" was used in the last ${formatDuration(currentUserMs)} by ${mentioned}${more}`);
+  const deleted = new Set(names);
+  const isDeletedToo = ({ kind, name }: TopicDependent): boolean =>
+    name === queue || (kind !== 'queue' && dependentResourceOf(kind) === 'TOPIC' && deleted.has(name ?? ''));
+  const queues = new Set<string>();
+  for (const { name, users, dependents } of report.topics.values()) {
+    const current = mentionsUsers ? users.filter(({ idleMs }) => idleMs < currentUserMs) : [];
+    if (current.length > 0)
+      out.warn(`topic "${name}" was used in the last ${formatDuration(currentUserMs)} by ${abridge(current.map(mentionOf))}`);
+    const remaining = dependents.filter((dependent) => !isDeletedToo(dependent));
+    if (remaining.length > 0) out.warn(`topic "${name}" is needed by ${dependentsText(remaining)}`);
+    for (const dependent of remaining) if (dependent.kind === 'queue') queues.add(dependent.name ?? '');
   }
+  if (mentionsUsers)
+    for (const name of queues) out.note(`to delete a whole queue, use \`jackdaw queue delete ${shellQuote(name)}\``);
   for (const warning of coverageWarnings(report)) out.note(warning);
+  warnOfUnknownDependents(out, report);
+}
+
+function abridge(mentions: readonly string[], max = maxMentions): string {
+  const more = mentions.length > max ? `, and ${mentions.length - max} more` : '';
+  return `${mentions.slice(0, max).join(', ')}${more}`;
 }
 
 function mentionOf({ role, kind, name, user, clientId, address }: TopicUser): string {

@@ -170,6 +170,7 @@ export {
   explainUnobserved,
   minUnusedMs,
   type TopicUsage,
+  type UsageReport,
   type TopicUser,
   type UsageCoverage,
 } from './admin/topic-usage.ts';
@@ -343,6 +344,7 @@ export { withSender } from './record-sender.ts';
 export { createQueue, describeQueueSupport, type InspectedQueue, type QueueResource } from './queues/create-queue.ts';
 export { parseQueueOptions, toCount, toDurationMs, toFlag } from './queues/parse-options.ts';
 export { CancellationResults } from './queues/cancellation-results.ts';
+export { describeDependent, type TopicDependent } from './admin/topic-dependents.ts';
 export { deleteQueue } from './queues/delete-queue.ts';
 export {
   defaultListedJobs,

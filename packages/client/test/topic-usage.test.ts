@@ -1,15 +1,22 @@
 /** Tests how the brokers' reports of a topic's usage are merged, above all when one of them is missing. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { ApiKey, type DescribeTopicUsageResponse } from '@jackdaw/protocol';
+import { ApiKey, topicDependentKinds, type DescribeTopicUsageResponse } from '@jackdaw/protocol';
 import { describeTopicUsage, explainUnobserved, type UsageReport } from '../src/admin/topic-usage.ts';
 import { Cluster } from '../src/cluster.ts';
 import { startFakeBroker, type FakeBroker } from './fake-broker.ts';
 
 type Topic = DescribeTopicUsageResponse['topics'][number];
-type Response = Pick<DescribeTopicUsageResponse, 'brokerIds' | 'observedMs' | 'topics'>;
+type Response = Pick<DescribeTopicUsageResponse, 'brokerIds' | 'observedMs' | 'topics'> & { hasDependents?: boolean };
 
-const orders: Topic = { name: 'orders', topicId: 'ordersOrdersOrdersOrdA', observedMs: 9_000, unusedMs: 9_000, users: [] };
+const orders: Topic = {
+  name: 'orders',
+  topicId: 'ordersOrdersOrdersOrdA',
+  observedMs: 9_000,
+  unusedMs: 9_000,
+  users: [],
+  dependents: [],
+};
 const idle: Response = { brokerIds: [1, 2], observedMs: 9_000, topics: [orders] };
 
 /** Asks one fake broker for each response. Null stands for a broker of a release that lacks the API. */
@@ -86,4 +93,19 @@ test('a topic is unobserved if a broker lacks it, or has another one of that nam
     const { observedMs, unusedMs } = report.topics.get('orders') ?? assert.fail();
     assert.deepEqual([report.observedMs, observedMs, unusedMs], [9_000, 0, 0]);
   }
+});
+
+test('dependents are merged, an unknown kind is kept unnamed, and a broker without them is reported', async (context) => {
+  const queue = { kind: topicDependentKinds.indexOf('queue'), name: 'orders' };
+  const withDependents = (...dependents: Topic['dependents']) => ({
+    ...idle,
+    hasDependents: true,
+    topics: [{ ...orders, dependents }],
+  });
+  const report = await reportOf(context, [withDependents({ kind: 100, name: 'new' }, queue), withDependents(queue), idle]);
+  assert.deepEqual(report.topics.get('orders')?.dependents, [
+    { kind: 'queue', name: 'orders' },
+    { kind: 'omitted', name: null },
+  ]);
+  assert.deepEqual([report.brokersWithoutDependents, report.topics.get('orders')?.unusedMs], [[3], 9_000]);
 });

@@ -54,6 +54,7 @@ import {
 import { removeDeletedShareTopics } from './share/state-partitions.ts';
 import { openRecords, snapshotParts } from './snapshot.ts';
 import { ShardMemory } from './state-memory.ts';
+import { streamsTopicsOf } from './streams-applications.ts';
 import { describeStreamsGroup, describeStreamsGroupError } from './streams/describe.ts';
 import { updateTopologyDescription } from './streams/description.ts';
 import { streamsHeartbeatError } from './streams/heartbeat-response.ts';

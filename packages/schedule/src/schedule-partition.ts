@@ -150,6 +150,15 @@ export class SchedulePartition {
     yield* this.#freedIds.sizes();
   }
 
+  /** Yields the topics to which records may still be delivered. A topic may appear several times. */
+  *targets(): Generator<string> {
+    for (const route of this.#routes.values()) {
+      this.#prune(route);
+      if (route.name.target !== toDeadLetters && hasRecords(route)) yield route.name.target;
+    }
+    for (const { record } of this.repeating.entries()) yield record.target;
+  }
+
   /** The due time of the earliest undelivered record, or Infinity if there is none. */
   get earliestDueMs(): number {
     let earliest = this.repeating.earliestDueMs;

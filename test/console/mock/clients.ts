@@ -70,6 +70,8 @@ const topicUsers: readonly TopicUserRow[] = [
 export const topicUsage: TopicUsagePage = {
   total: topicUsers.length,
   items: topicUsers,
+  dependents: [{ kind: 'group', name: hostile(0), text: `group "${hostile(0)}" (unread records)` }],
+  brokersWithoutDependents: [],
   observedMs: 0,
   unusedMs: 0,
   unreachableBrokers: [2],

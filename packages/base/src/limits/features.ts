@@ -214,9 +214,9 @@ export const featureLimits = {
   }),
   /** As many as the clients that a broker lists. */
   listedTopicUsers: fixed({
-    what: 'producers and readers that a broker names in one response',
+    what: 'producers and readers, or dependents of topics, that a broker names in one response',
     unit: 'count',
     value: 10_000,
-    exceeded: 'those that have been idle longest are shown as `omitted`',
+    exceeded: 'the rest are shown as `omitted`. Users that have been idle longest go first',
   }),
 };

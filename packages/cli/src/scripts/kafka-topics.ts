@@ -11,6 +11,7 @@ import { inHashOrder } from '../output/java-hash-order.ts';
 import { kafkaPartitionLine, kafkaTopicLine, withConfigsInKafkaOrder } from '../output/kafka-topics.ts';
 import { chosenFilters, partitionFilters, readTopicViews } from '../topic-view.ts';
 import { warnOfUncommittedGroups } from '../uncommitted-groups.ts';
+import { warnBeforeDeletion } from '../topic-users.ts';
 import { adminConnection, connectionOptions } from './connection-options.ts';
 import { expectOneAction, expectWith, expectWithout, warnOfOperands } from './option-rules.ts';
 import type { ScriptArgs } from './script-args.ts';
@@ -161,7 +162,10 @@ async function alter(args: ScriptArgs, context: Context): Promise<void> {
 
 async function remove(args: ScriptArgs, context: Context): Promise<void> {
   const names = (await expectTopics(args, context)).map(({ name }) => name);
-  if (names.length > 0) expectAllDone(await deleteTopics(await context.connect(), names));
+  if (names.length === 0) return;
+  const cluster = await context.connect();
+  await warnBeforeDeletion(context.out, cluster, names, { mentionsUsers: false });
+  expectAllDone(await deleteTopics(cluster, names));
 }
 
 async function visibleTopics(args: ScriptArgs, context: Context): Promise<TopicMetadata[]> {

@@ -1,5 +1,5 @@
 /**
- * Finds out who uses topics, and which topics nobody uses, by merging what every broker has seen.
+ * Finds out who uses topics, what depends on them, and which topics nobody uses, by merging what every broker has seen.
  *
  * Any broker may have served a topic at some time. So a topic is unused only for as long as all of them agree, and for no time at
  * all if one of them does not respond.
@@ -9,6 +9,7 @@ import { apis, topicUserKinds, type DescribeTopicUsageResponse, type TopicUserKi
 import type { Cluster } from '../cluster.ts';
 import { brokersNamed } from '../health/finding.ts';
 import { askEveryBroker } from './every-broker.ts';
+import { mergeDependents, type TopicDependent } from './topic-dependents.ts';
 
 export interface TopicUser {
   readonly role: 'producer' | 'reader';
@@ -35,6 +36,8 @@ export interface TopicUsage {
   readonly unusedMs: number;
   /** The producers and then the readers, each with the latest first. */
   readonly users: readonly TopicUser[];
+  /** What needs the topic, even if it has not used it. */
+  readonly dependents: readonly TopicDependent[];
 }
 
 export interface UsageCoverage {
@@ -48,6 +51,8 @@ export interface UsageCoverage {
 export interface UsageReport extends UsageCoverage {
   /** By name. Topics that do not exist or may not be described are left out. */
   readonly topics: ReadonlyMap<string, TopicUsage>;
+  /** Brokers of release 0.7.0, which report users but no dependents. */
+  readonly brokersWithoutDependents: readonly number[];
 }
 
 /** The shortest time for which unused topics may be listed. A shorter one is probably a number without its unit. */
@@ -62,7 +67,7 @@ type WireTopic = DescribeTopicUsageResponse['topics'][number];
 export async function describeTopicUsage(cluster: Cluster, names: readonly string[] | null): Promise<UsageReport> {
   const { bodies, outdatedBrokers, ...responses } = await askEveryBroker(
     cluster,
-    (nodeId) => cluster.callNode(nodeId, apis.describeTopicUsage, { topics: names }),
+    (nodeId) => cluster.callNode(nodeId, apis.describeTopicUsage, { topics: names, wantsDependents: true }),
     { what: 'describe the usage of topics', unsupported: 'the usage of topics requires Jackdaw 0.7.0 or later' },
   );
   // The responses may name brokers that were not asked, because they are new or lack this client's listener.
@@ -84,13 +89,21 @@ export async function describeTopicUsage(cluster: Cluster, names: readonly strin
     const shortest = (field: 'observedMs' | 'unusedMs'): number =>
       isObserved ? Math.floor(minOf(parts.map((part) => part[field]))) : 0;
     const users = await mergeUsers(parts, slices);
-    topics.set(name, { name, topicId, observedMs: shortest('observedMs'), unusedMs: shortest('unusedMs'), users });
+    topics.set(name, {
+      name,
+      topicId,
+      observedMs: shortest('observedMs'),
+      unusedMs: shortest('unusedMs'),
+      users,
+      dependents: mergeDependents(parts),
+    });
   }
   return {
     topics,
     observedMs: isComplete ? Math.floor(minOf(bodies.map(({ observedMs }) => observedMs))) : 0,
     unreachableBrokers: [...unreachable].sort((a, b) => a - b),
     outdatedBrokers,
+    brokersWithoutDependents: bodies.flatMap(({ brokerId, hasDependents }) => (hasDependents ? [] : [brokerId])),
   };
 }
 

@@ -17,6 +17,7 @@ import { DeadLetterTopic } from '../redrive/dead-letter-topic.ts';
 import type { PageReaderOptions } from '../redrive/page-reader.ts';
 import type { QueueSupport } from './create-queue.ts';
 import { findQueues } from './find-queues.ts';
+import { findMissingTopics } from './missing-topics.ts';
 import { unknownQueue } from './queue-error.ts';
 import { orderKey, pausedKey } from './queue-plan.ts';
 
@@ -34,6 +35,8 @@ export interface UnknownCounts {
 export interface QueueStatus extends Readonly<Record<CountName, number | null>>, Readonly<Record<FlagName, boolean | null>> {
   readonly name: string;
   readonly unknown: readonly UnknownCounts[];
+  /** Present if some of the queue's topics do not exist. */
+  readonly missingTopics?: readonly string[];
 }
 
 /**
@@ -74,7 +77,7 @@ export async function describeQueue(
       unknown.push({ counts, reason: error.message, isFailure: !(error instanceof UnsupportedError) && !areFlagsHidden });
       return null;
     });
-  const [backlog, scheduled, dead, group, flags] = await Promise.all([
+  const [backlog, scheduled, dead, group, flags, missingTopics] = await Promise.all([
     countBacklog(cluster, groupId, jobs),
     orUnknown(['delayed', 'repeating'], countScheduled(cluster, scheduleTopic, support)),
     orUnknown(['dead'], countDead(cluster, deadLetterTopic, readerOptions)),
@@ -83,6 +86,11 @@ export async function describeQueue(
       describeShareGroup(cluster, groupId).then((described) => ({ members: described?.members ?? [] })),
     ),
     orUnknown(['paused', 'ordered'], readFlags(cluster, groupId, support)),
+    // If the cluster fails to respond, the counts already report that.
+    findMissingTopics(cluster, name).catch((error: unknown): string[] => {
+      if (error instanceof Error && isClusterError(error)) return [];
+      throw error;
+    }),
   ]);
   const { lag, inFlight } = backlog;
   return {
@@ -97,6 +105,7 @@ export async function describeQueue(
     paused: flags?.paused ?? null,
     ordered: flags?.ordered ?? null,
     unknown: [...backlog.unknown, ...unknown],
+    ...(missingTopics.length > 0 && { missingTopics }),
   };
 }
 

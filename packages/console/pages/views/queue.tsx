@@ -5,13 +5,15 @@ import { count, duration, plural, visibleLine } from '../format.ts';
 import { DeleteDialog, Dialog, useAction } from '../parts/dialog.tsx';
 import { Field } from '../parts/fields.tsx';
 import { Metric } from '../parts/metric.tsx';
-import { Name, Problem, Prose } from '../parts/texts.tsx';
+import { Command, Name, Problem, Prose } from '../parts/texts.tsx';
 import { call, shownTopic } from '../state/api.ts';
+import { clusterCommand } from '../state/command.ts';
 import { useApi } from '../state/query.ts';
 import { go, linkTo, route } from '../state/route.ts';
 import { session, usable } from '../state/session.ts';
 import { Jobs } from './jobs.tsx';
 import { queueCounts, QueueState } from './queues.tsx';
+import { QueueTopicDependents } from './topic-usage.tsx';
 
 const refreshMs = 3000;
 const settingsRefreshMs = 10_000;
@@ -95,6 +97,11 @@ export function Queue({ name }: { name: string }) {
           onConfirm={() => call(path, { method: 'DELETE', body: { name } }).then(() => go(linkTo(['queues'])))}
         >
           <p>Its jobs, dead letters and settings will be permanently deleted. Stop its workers first.</p>
+          {[name, `${name}.schedule`, `dlq.${name}`, `dlq.${name}.redrive`]
+            .filter((topic) => data?.missingTopics?.includes(topic) !== true)
+            .map((topic) => (
+              <QueueTopicDependents key={topic} queue={name} topic={topic} />
+            ))}
         </DeleteDialog>
       )}
     </>
@@ -112,6 +119,12 @@ function Counts({ queue }: { queue: QueueDetail }) {
           return <Metric key={id} title={title} note={note} tone={tone} value={value === null ? 'unknown' : count(value)} />;
         })}
       </dl>
+      {queue.missingTopics !== undefined && (
+        <div class="problem" role="alert">
+          <p>This queue lacks {queue.missingTopics.join(' and ')}. To add what is missing, run:</p>
+          <Command text={clusterCommand(`queue create ${queue.name}`)} />
+        </div>
+      )}
       {isUnattended && <p class="note warn">This queue has no workers. Its jobs wait until you start one.</p>}
       {queue.unknown.map(({ counts, reason }) => (
         <p key={counts[0]} class="note warn">

@@ -71,7 +71,8 @@ export function Queues() {
   );
 }
 
-export function QueueState({ paused, workers, waiting, inFlight }: QueueRow) {
+export function QueueState({ paused, workers, waiting, inFlight, missingTopics }: QueueRow) {
+  if (missingTopics !== undefined) return <Badge tone="bad">incomplete</Badge>;
   if (paused === true) return <Badge tone="warn">paused</Badge>;
   if (workers === 0 && inFlight === 0) return <Badge tone={waiting === 0 ? 'quiet' : 'warn'}>no workers</Badge>;
   return paused === null || inFlight === null ? <Badge tone="quiet">unknown</Badge> : <Badge tone="good">active</Badge>;

@@ -1,6 +1,6 @@
-// A topic's recent producers and readers: the Usage tab, and the mention of current users before the topic is deleted.
-import type { TopicUsagePage, TopicUserRow } from '../../src/contract.ts';
-import { ago, bytes, duration, visibleLine } from '../format.ts';
+// A topic's recent producers and readers, and its dependents: the Usage tab, and the warnings before the topic is deleted.
+import type { DependentRow, TopicUsagePage, TopicUserRow } from '../../src/contract.ts';
+import { ago, bytes, count, duration, visibleLine } from '../format.ts';
 import { Paging, Table, useListQuery, type Column } from '../parts/table.tsx';
 import { brokersText } from '../parts/telemetry.tsx';
 import { Badge, Name } from '../parts/texts.tsx';
@@ -11,6 +11,7 @@ const refreshMs = 5000;
 /** Kafka's default `max.poll.interval.ms`, the time that a consumer may take between polls. */
 const currentUserMs = 300_000;
 const maxMentionedUsers = 5;
+const maxListedDependents = 50;
 
 const unnamedTexts: Partial<Record<TopicUserRow['kind'], string>> = {
   broker: 'The brokers',
@@ -52,6 +53,7 @@ export function TopicUsage({ name }: { name: string }) {
   return (
     <>
       {data !== null && <Coverage usage={data} />}
+      {data !== null && <Dependents subject="This topic" dependents={data.dependents} max={maxListedDependents} />}
       <Table
         label="Producers and readers"
         columns={columns}
@@ -66,12 +68,50 @@ export function TopicUsage({ name }: { name: string }) {
   );
 }
 
-export function CurrentUsers({ name }: { name: string }) {
+export function DeletionWarnings({ name }: { name: string }) {
   const query = { sort: 'lastUse', descending: true, limit: maxMentionedUsers + 1 };
   const { data, error } = useApi<TopicUsagePage>(['topics', name, 'usage'], { query });
   if (data === null) return <p class="quiet">{error === null ? 'Checking who uses it…' : 'It is unknown who uses it.'}</p>;
-  const current = data.items.filter(({ idleMs }) => idleMs < currentUserMs);
-  if (current.length === 0) return <Coverage usage={data} />;
+  return (
+    <>
+      <Dependents subject="It" dependents={data.dependents} />
+      <CurrentUsers usage={data} />
+    </>
+  );
+}
+
+/** Warns of what needs one of a queue's topics, other than the queue. */
+export function QueueTopicDependents({ queue, topic }: { queue: string; topic: string }) {
+  const { data } = useApi<TopicUsagePage>(['topics', topic, 'usage'], { query: { limit: 1 } });
+  return <Dependents subject={topic} dependents={data?.dependents.filter(({ name }) => name !== queue) ?? []} />;
+}
+
+function Dependents({
+  subject,
+  dependents,
+  max = maxMentionedUsers,
+}: {
+  subject: string;
+  dependents: readonly DependentRow[];
+  max?: number;
+}) {
+  if (dependents.length === 0) return null;
+  return (
+    <div class="note warn" role="status">
+      {subject} is needed by:
+      <ul>
+        {dependents.slice(0, max).map(({ text }) => (
+          <li key={text}>{visibleLine(text)}</li>
+        ))}
+        {dependents.length > max && <li>and {count(dependents.length - max)} more</li>}
+      </ul>
+    </div>
+  );
+}
+
+function CurrentUsers({ usage }: { usage: TopicUsagePage }) {
+  const current = usage.items.filter(({ idleMs }) => idleMs < currentUserMs);
+  if (current.length === 0) return <Coverage usage={usage} />;
   return (
     <div class="note warn" role="status">
       It was used in the last {duration(currentUserMs)} by:
@@ -110,9 +150,16 @@ function Identity({ kind, name, clientId }: TopicUserRow) {
   );
 }
 
-function Coverage({ usage: { observedMs, unreachableBrokers, outdatedBrokers } }: { usage: TopicUsagePage }) {
-  if (observedMs > 0)
-    return <p class="quiet">The brokers have observed this topic for {duration(observedMs)}. Earlier uses may be missing.</p>;
+function Coverage({ usage }: { usage: TopicUsagePage }) {
+  const { observedMs, unreachableBrokers, outdatedBrokers, brokersWithoutDependents: older } = usage;
+  if (observedMs > 0) {
+    return (
+      <p class="quiet">
+        The brokers have observed this topic for {duration(observedMs)}. Earlier uses may be missing.
+        {older.length > 0 && ` Upgrade ${brokersText(older)} to see all that depends on it.`}
+      </p>
+    );
+  }
   const causes = [
     unreachableBrokers.length > 0 && `No response from ${brokersText(unreachableBrokers)}.`,
     outdatedBrokers.length > 0 && `Upgrade ${brokersText(outdatedBrokers)} to record usage.`,

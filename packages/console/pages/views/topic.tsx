@@ -21,7 +21,7 @@ import { DeadLetterTab } from './dead-letters.tsx';
 import { Messages } from './messages.tsx';
 import { Produce } from './produce.tsx';
 import { GroupLag } from './groups.tsx';
-import { CurrentUsers, TopicUsage } from './topic-usage.tsx';
+import { DeletionWarnings, TopicUsage } from './topic-usage.tsx';
 import { topicTones } from './topics.tsx';
 import { PendingRecords } from './pending-records.tsx';
 
@@ -224,7 +224,7 @@ function Actions({ topic, reload }: { topic: TopicDetail; reload: () => void }) 
                 'topic'}
             .
           </p>
-          <CurrentUsers name={name} />
+          <DeletionWarnings name={name} />
         </DeleteDialog>
       )}
     </div>

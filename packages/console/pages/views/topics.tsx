@@ -1,7 +1,7 @@
 // The list of topics. The server searches, sorts and pages it, so it stays fast with 10,000 topics.
 import { useState } from 'preact/hooks';
 import type { NewTopic, Page, TopicRow } from '../../src/contract.ts';
-import { bytes, count, plural, short } from '../format.ts';
+import { bytes, count, plural, short, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, Select } from '../parts/fields.tsx';
 import { Figure } from '../parts/figure.tsx';
@@ -25,13 +25,19 @@ const columns: readonly Column<TopicRow>[] = [
     id: 'name',
     title: 'Name',
     isSortable: true,
-    cell: ({ name, state, isInternal, folded }) => (
+    cell: ({ name, state, isInternal, folded, dependents = [] }) => (
       <>
         <a href={linkTo(['topics', name])}>
           <Name text={name} />
         </a>{' '}
         {state !== 'ok' && <Badge tone={topicTones[state]}>{state}</Badge>}
         {isInternal && <Badge tone="quiet">internal</Badge>}
+        {dependents[0] !== undefined && (
+          <small class="note text-warn">
+            <a href={linkTo(['topics', name, 'usage'])}>still needed</a> by {visibleLine(dependents[0].text)}
+            {dependents.length > 1 && `, and ${count(dependents.length - 1)} more`}
+          </small>
+        )}
         {folded !== undefined && (
           <small class="note">
             <a href={linkTo(['queues', name])}>queue</a> with{' '}

@@ -14,6 +14,8 @@ export interface QueueRow {
   readonly paused: boolean | null;
   readonly ordered: boolean | null;
   readonly unknown: readonly { readonly counts: readonly string[]; readonly reason: string }[];
+  /** Present if some of the queue's topics do not exist. */
+  readonly missingTopics?: readonly string[];
 }
 
 export interface QueueDetail extends QueueRow {

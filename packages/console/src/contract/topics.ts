@@ -2,6 +2,7 @@
 import type { ErrorDetails } from '@jackdaw/protocol';
 import type { ListedLag } from './groups.ts';
 import type { Rates } from './history.ts';
+import type { DependentRow } from './usage.ts';
 
 export interface TopicRow {
   readonly name: string;
@@ -23,6 +24,8 @@ export interface TopicRow {
    * and their worst state.
    */
   readonly folded?: readonly string[];
+  /** With `unusedFor`, what still needs the topic. */
+  readonly dependents?: readonly DependentRow[];
 }
 
 export interface TopicDetail extends TopicRow {

@@ -1,4 +1,4 @@
-/** The producers and readers of a topic. docs/operate/topic-usage.md explains the kinds and the times. */
+/** The producers, readers and dependents of a topic. docs/operate/topic-usage.md explains the kinds and the times. */
 import type { Page } from './envelopes.ts';
 
 export interface TopicUserRow {
@@ -17,7 +17,18 @@ export interface TopicUserRow {
   readonly idleMs: number;
 }
 
+export interface DependentRow {
+  readonly kind: string;
+  /** The name of a queue, a group or a topic. Null if it is not revealed. */
+  readonly name: string | null;
+  /** A phrase that can follow "needed by". */
+  readonly text: string;
+}
+
 export interface TopicUsagePage extends Page<TopicUserRow> {
+  readonly dependents: readonly DependentRow[];
+  /** Brokers of a release that does not report dependents. */
+  readonly brokersWithoutDependents: readonly number[];
   /** The time for which the brokers would have seen any use of the topic. */
   readonly observedMs: number;
   /** The time for which the topic has certainly not been used. */

@@ -1,15 +1,17 @@
 /** The producers and readers of a topic, and the filter for unused topics. The brokers authorize both as the user. */
 import { parseDuration } from '@jackdaw/base';
-import { describeTopicUsage, explainUnobserved, minUnusedMs } from '@jackdaw/client';
+import { describeDependent, describeTopicUsage, explainUnobserved, minUnusedMs, type TopicUsage } from '@jackdaw/client';
 import { ApiError, badRequest, pageOf, unavailable, type TopicState } from '@jackdaw/http';
-import type { TopicUsagePage } from '../contract.ts';
+import type { DependentRow, TopicUsagePage } from '../contract.ts';
 import type { Call } from '../http/call.ts';
 
 /** The sort by last use has this resolution, so that active users keep their order from one refresh to the next. */
 const lastUseStepMs = 10_000;
 
 export async function usageOf({ withClient, query, scope }: Call, { name }: TopicState): Promise<TopicUsagePage> {
-  const { topics, unreachableBrokers, outdatedBrokers } = await withClient((cluster) => describeTopicUsage(cluster, [name]));
+  const { topics, unreachableBrokers, outdatedBrokers, brokersWithoutDependents } = await withClient((cluster) =>
+    describeTopicUsage(cluster, [name]),
+  );
   const topic = topics.get(name);
   if (topic === undefined) throw unavailable(`no broker reported the usage of topic ${name}; retry`);
   const page = await pageOf({ query, scope }, topic.users, {
@@ -23,11 +25,26 @@ export async function usageOf({ withClient, query, scope }: Call, { name }: Topi
     },
     rowOf: (row) => row,
   });
-  return { ...page, observedMs: topic.observedMs, unusedMs: topic.unusedMs, unreachableBrokers, outdatedBrokers };
+  return {
+    ...page,
+    observedMs: topic.observedMs,
+    unusedMs: topic.unusedMs,
+    unreachableBrokers,
+    outdatedBrokers,
+    dependents: dependentRowsOf(topic),
+    brokersWithoutDependents,
+  };
+}
+
+/** With `unusedFor`, a topic has its usage. */
+type ListedTopic = TopicState & { readonly usage?: TopicUsage };
+
+export function dependentRowsOf({ dependents }: TopicUsage): DependentRow[] {
+  return dependents.map((dependent) => ({ ...dependent, text: describeDependent(dependent) }));
 }
 
 /** Applies the `unusedFor` parameter, if the request has it. */
-export async function filterUnused({ withClient, query }: Call, topics: readonly TopicState[]): Promise<readonly TopicState[]> {
+export async function filterUnused({ withClient, query }: Call, topics: readonly TopicState[]): Promise<readonly ListedTopic[]> {
   // A clean-up script that misspells the filter would otherwise get every topic.
   const misspelled = [...query.keys()].find((name) => name !== 'unusedFor' && /^unused/i.test(name));
   if (misspelled !== undefined) throw badRequest(`unknown parameter ${JSON.stringify(misspelled)}; use unusedFor`);
@@ -40,8 +57,8 @@ export async function filterUnused({ withClient, query }: Call, topics: readonly
   const report = await withClient((cluster) => describeTopicUsage(cluster, null));
   const problem = explainUnobserved(report, unusedMs);
   if (problem !== null) throw new ApiError(409, 'NOT_OBSERVED', problem);
-  return topics.filter(({ name, id }) => {
-    const usage = report.topics.get(name);
-    return usage?.topicId === id && usage.unusedMs >= unusedMs;
+  return topics.flatMap((topic) => {
+    const usage = report.topics.get(topic.name);
+    return usage?.topicId === topic.id && usage.unusedMs >= unusedMs ? [{ ...topic, usage }] : [];
   });
 }

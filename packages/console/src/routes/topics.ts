@@ -16,7 +16,7 @@ import type { TopicSettings } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
 import { configsOf } from './config-units.ts';
 import { visibleTopics } from './partitions.ts';
-import { filterUnused, usageOf } from './topic-usage.ts';
+import { dependentRowsOf, filterUnused, usageOf } from './topic-usage.ts';
 
 const partitionCounts = { min: 1, max: 100_000 };
 const replicaCounts = { min: 1, max: 1_000 };
@@ -80,7 +80,10 @@ export const topicRoutes: readonly Route[] = [
           state: severityOf,
         },
         rowOf: (topic): TopicRow => {
-          const row = rowOf({ host, stats, rights }, topic, lags);
+          const row = {
+            ...rowOf({ host, stats, rights }, topic, lags),
+            ...(topic.usage && { dependents: dependentRowsOf(topic.usage) }),
+          };
           const others = folded.get(topic.name);
           if (others === undefined) return row;
           return {

@@ -16,6 +16,7 @@ import { writeGroup } from '../group-writes.ts';
 import type { CommittedPartition, Group } from '../group.ts';
 import { groupMetadataRecord } from '../records.ts';
 import type { ShardState } from '../shard-state.ts';
+import { isStreamsApplication } from '../streams-applications.ts';
 
 export interface Consumer {
   readonly memberId: string;
@@ -25,9 +26,6 @@ export interface Consumer {
   /** The consumer's `max.poll.interval.ms`. */
   readonly rebalanceTimeoutMs: number;
 }
-
-/** The assignor of Kafka Streams applications that use the classic protocol. */
-const streamsAssignor = 'stream';
 
 export function consumersOf(group: Group | undefined): Consumer[] {
   if (group instanceof ClassicGroup) return [...group.members.values()];
@@ -40,8 +38,7 @@ export function consumersOf(group: Group | undefined): Consumer[] {
 
 /** Returns why the members of this non-empty group cannot follow a live reset, or null if they can. */
 export function whyMembersMustStop(group: Group): string | null {
-  const protocols = group instanceof ClassicGroup ? [...group.members.values()].flatMap((member) => member.protocols) : [];
-  if (group.type === 'streams' || protocols.some(({ name }) => name === streamsAssignor)) {
+  if (isStreamsApplication(group)) {
     return 'it is a Kafka Streams application, whose state stores would no longer match its offsets';
   }
   if (!(group instanceof ClassicGroup)) return null;

@@ -4,7 +4,7 @@
  */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
-import { array, boolean, float64, int16, int32, int8, message, nullable, string, uuid } from '../schema.ts';
+import { array, boolean, float64, int16, int32, int8, message, nullable, ownTag, string, tagged, uuid } from '../schema.ts';
 
 const key = 20_041;
 
@@ -15,11 +15,34 @@ const key = 20_041;
 export const topicUserKinds = ['client', 'gateway', 'console', 'group', 'mirror', 'broker', 'hidden', 'omitted'] as const;
 export type TopicUserKind = (typeof topicUserKinds)[number];
 
+/** The ways to depend on a topic, in wire order. docs/operate/topic-usage.md explains them. */
+export const topicDependentKinds = [
+  'unknown',
+  'hidden',
+  'omitted',
+  'queue',
+  'group',
+  'streams',
+  'group-dead-letters',
+  'schedule',
+  'schedule-dead-letters',
+  'retry-source',
+  'retry-target',
+  'redrives',
+] as const;
+export type TopicDependentKind = (typeof topicDependentKinds)[number];
+
+/** Whether a dependent's name is that of a group or of a topic. A queue has the name of its job topic. */
+export function dependentResourceOf(kind: TopicDependentKind): 'GROUP' | 'TOPIC' {
+  return kind === 'group' || kind === 'streams' || kind === 'group-dead-letters' ? 'GROUP' : 'TOPIC';
+}
+
 export const describeTopicUsageRequest = message(
   { name: 'DescribeTopicUsageRequest', key, versions: [0, 0], flexibleFrom: 0 },
   {
     /** Null selects all topics, without their users. The response omits topics that are unknown or may not be described. */
     topics: nullable(array(string)),
+    wantsDependents: tagged(ownTag, boolean),
   },
 );
 export type DescribeTopicUsageRequest = Body<typeof describeTopicUsageRequest>;
@@ -56,7 +79,11 @@ export const describeTopicUsageResponse = message(
         /** The time since the last use. */
         idleMs: float64,
       }),
+      /** What needs the topic, even without using it. `kind` is an index into `topicDependentKinds`. */
+      dependents: tagged(ownTag, array({ kind: int8, name: nullable(string) })),
     }),
+    /** True if the request asked for the dependents. Release 0.7.0 does not know them. */
+    hasDependents: tagged(ownTag, boolean),
   },
 );
 export type DescribeTopicUsageResponse = Body<typeof describeTopicUsageResponse>;

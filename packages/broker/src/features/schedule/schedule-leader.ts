@@ -99,6 +99,11 @@ export class ScheduleLeader implements LeaderTask {
     return { waitingRecords: this.#state.waiting, lateMs: Math.max(0, lateMs) };
   }
 
+  /** The topics to which pending records go, or null while the partition is loading. */
+  get targets(): Iterable<string> | null {
+    return this.#isLoaded ? this.#state.targets() : null;
+  }
+
   /** Explains why the partition is waiting for memory, or is null if it is not. */
   get unloadedReason(): string | null {
     return this.#unloadedReason;

@@ -69,6 +69,11 @@ export class ScheduleService implements BrokerFeature {
     for (const [{ topicName, partition }, { stats }] of this.leaderTasks.entries()) yield { topicName, partition, ...stats };
   }
 
+  /** Yields the targets of the pending records in each partition that this broker leads. They are null while it is loading. */
+  *targets(): Generator<{ readonly topicName: string; readonly targets: Iterable<string> | null }> {
+    for (const [{ topicName }, { targets }] of this.leaderTasks.entries()) yield { topicName, targets };
+  }
+
   /** Returns the partition's pending records, or null unless this broker leads it. */
   waitingIn(replica: Partition): WaitingRecords | null {
     return this.leaderTasks.get(replica)?.waiting ?? null;

@@ -14,6 +14,7 @@ import { shellQuote } from '../../invocation.ts';
 import { expectCopies, expectMirror, mirrorOverrides } from '../../mirror/change-mirror.ts';
 import { cannotVerify } from '../../mirror/findings.ts';
 import { printOutcomes } from '../../outcomes.ts';
+import { warnBeforeDeletion } from '../../topic-users.ts';
 
 const intervalMs = 300;
 
@@ -38,6 +39,7 @@ export const command = defineCommand({
     const warning =
       `this deletes ${abridged(topics)} from ${describeTarget(context, cluster)} to copy from the start; ` +
       'records that the source no longer has are lost, and so are the offsets that groups have committed here';
+    await warnBeforeDeletion(context.out, cluster, topics, { mentionsUsers: false });
     await confirm(context, { warning, answer: 'yes', withoutTerminal: 'refuse' });
     const oldIds = new Set((await cluster.fetchMetadata(topics)).topics.map(({ topicId }) => topicId));
     // Check again that the topics are read-only copies, because a promotion may have completed while the prompt was open.

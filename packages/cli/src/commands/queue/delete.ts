@@ -7,6 +7,7 @@ import { confirm, describeTarget } from '../../input/confirm.ts';
 import { pinTopics } from '../../input/pin-topics.ts';
 import { printOutcomes } from '../../outcomes.ts';
 import { describeCounts } from '../../queue/jobs.ts';
+import { warnBeforeDeletion } from '../../topic-users.ts';
 
 export const command = defineCommand({
   build: (yargs) => yargs.positional('name', { type: 'string', demandOption: true, describe: 'The queue' }),
@@ -18,6 +19,7 @@ export const command = defineCommand({
     const contents = status === null ? 'is partly deleted' : `has ${describeCounts(status, { repeating: true, dead: true })}`;
     const loss = `its group and the topics ${topics.join(', ')} will be permanently deleted`;
     const warning = `queue "${name}" at ${describeTarget(context, cluster)} ${contents}; ${loss}`;
+    await warnBeforeDeletion(context.out, cluster, topics, { queue: name, mentionsUsers: false });
     await confirm(context, { warning, answer: name, withoutTerminal: 'refuse' });
     await expectSameTopics();
     await deleteQueue(cluster, name);

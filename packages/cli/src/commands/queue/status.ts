@@ -12,6 +12,7 @@ import {
 } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
+import { shellQuote } from '../../invocation.ts';
 import type { Column } from '../../output/table.ts';
 
 const headers: ReadonlyMap<CountName, string> = new Map([
@@ -42,12 +43,16 @@ export const command = defineCommand({
       columns: [
         { header: 'QUEUE', value: (row) => row.name },
         ...Array.from(headers, ([count, header]) => columnOf(count, header)),
-        { header: 'STATE', value: stateOf, tone: ({ paused }) => (paused === null ? 'dim' : paused ? 'warn' : 'plain') },
+        { header: 'STATE', value: stateOf, tone: stateTone },
       ],
       name: (row) => row.name,
       whenEmpty: 'found no queues, but ACLs can hide them; try `jackdaw queue status NAME`, or `jackdaw queue create NAME`',
     });
     for (const row of rows) {
+      if (row.missingTopics !== undefined) {
+        const remedy = `run \`jackdaw queue create ${shellQuote(row.name)}\` to add what is missing`;
+        out.warn(`queue "${row.name}" lacks the topic(s) ${row.missingTopics.join(', ')}; ${remedy}`);
+      }
       for (const { counts, reason, isFailure } of row.unknown) {
         const text = `${row.name}: ${[...new Set(counts.map(headerOf))].join(', ')} unknown: ${reason}`;
         if (isFailure) out.warn(text);
@@ -62,9 +67,15 @@ function headerOf(field: CountName | FlagName): string | undefined {
   return field === 'paused' || field === 'ordered' ? 'STATE' : headers.get(field);
 }
 
-function stateOf({ paused, ordered }: QueueStatus): string {
+function stateOf({ paused, ordered, missingTopics }: QueueStatus): string {
+  if (missingTopics !== undefined) return paused === true ? 'incomplete, paused' : 'incomplete';
   if (paused === null) return 'unknown';
   return `${paused ? 'paused' : 'active'}${ordered === true ? ', ordered' : ''}`;
+}
+
+function stateTone({ paused, missingTopics }: QueueStatus): 'bad' | 'dim' | 'warn' | 'plain' {
+  if (missingTopics !== undefined) return 'bad';
+  return paused === null ? 'dim' : paused ? 'warn' : 'plain';
 }
 
 function columnOf(count: CountName, header: string): Column<QueueStatus> {

@@ -1,6 +1,6 @@
 /**
  * `jackdaw topic delete`: deletes topics. If a topic contains records, the user must confirm by typing its name. A topic's
- * current users only cause a warning, because scripts do not expect a prompt for them.
+ * current users and its dependents only cause a warning, because scripts do not expect a prompt for them.
  */
 import { deleteTopics, describeConfigs, describeTopics, listOffsets, type Cluster, type DescribedTopic } from '@jackdaw/client';
 import { internalTopics } from '@jackdaw/protocol';
@@ -9,7 +9,7 @@ import { confirm, describeTarget } from '../../input/confirm.ts';
 import { pinTopics } from '../../input/pin-topics.ts';
 import { expectNames, flag, repeated } from '../../input/options.ts';
 import { printOutcomes } from '../../outcomes.ts';
-import { warnAboutCurrentUsers } from '../../topic-users.ts';
+import { warnBeforeDeletion } from '../../topic-users.ts';
 
 /** What is lost with each internal topic. As in Kafka, the brokers allow these topics to be deleted. */
 const internalTopicLosses: ReadonlyMap<string, string> = new Map([
@@ -33,7 +33,7 @@ export const command = defineCommand({
     const described = await describeTopics(cluster, names);
     const expectSameTopics = await pinTopics(context, cluster, names);
     const existing = described.flatMap(({ topic }) => topic?.name ?? []);
-    if (existing.length > 0) await warnAboutCurrentUsers(context.out, cluster, existing);
+    if (existing.length > 0) await warnBeforeDeletion(context.out, cluster, existing);
     for (const [name, loss] of internalTopicLosses) {
       if (existing.includes(name)) context.out.warn(`deleting the internal topic "${name}" erases ${loss}`);
     }

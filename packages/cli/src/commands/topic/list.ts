@@ -7,6 +7,7 @@ import {
   explainUnobserved,
   minUnusedMs,
   type Cluster,
+  type TopicDependent,
   type TopicMetadata,
 } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
@@ -16,6 +17,18 @@ import { formatDuration, parsePattern } from '../../input/quantities.ts';
 import { addingReplicasOf, missingReplicas, replicationFactor, type AddingReplicas } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 import type { Output } from '../../output/output.ts';
+import type { Column } from '../../output/table.ts';
+import { dependentsText, warnOfUnknownDependents } from '../../topic-users.ts';
+
+/** With `--unused-for`, a topic has its dependents. */
+type ListedTopic = TopicMetadata & { readonly dependents?: readonly TopicDependent[] };
+
+const maxDependentsInCell = 2;
+const dependentsColumn: Column<ListedTopic> = {
+  header: 'NEEDED BY',
+  value: ({ dependents = [] }) => (dependents.length === 0 ? null : dependentsText(dependents, maxDependentsInCell)),
+  tone: ({ dependents = [] }) => (dependents.length === 0 ? 'plain' : 'warn'),
+};
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -36,7 +49,7 @@ export const command = defineCommand({
     const cluster = await context.connect();
     const { ongoing, topics: all } = await readMovingTopics(cluster);
     const arriving = addingReplicasOf(ongoing);
-    let topics = all;
+    let topics: readonly ListedTopic[] = all;
     // kafka-topics includes internal topics by default, so `-o kafka` does too.
     const withInternal = args.internal || (context.out.format === 'kafka' && !args['exclude-internal']);
     if (!withInternal) topics = topics.filter((topic) => !topic.isInternal);
@@ -59,6 +72,7 @@ export const command = defineCommand({
         },
         { header: 'INTERNAL', value: (topic) => topic.isInternal, wide: true },
         { header: 'TOPIC ID', value: (topic) => topic.topicId, wide: true },
+        ...(unusedMs === undefined ? [] : [dependentsColumn]),
       ],
       name: (topic) => topic.name,
       data: (topic) => ({
@@ -69,6 +83,7 @@ export const command = defineCommand({
         replicationFactor: replicationFactor(topic, arriving),
         underReplicated: countUnderReplicated(topic, arriving),
         leaderless: countLeaderless(topic),
+        ...(topic.dependents !== undefined && { dependents: topic.dependents }),
       }),
       kafka: () => topics.map((topic) => topic.name),
       whenEmpty: searched === 0 ? noTopics : `none of the ${searched} topic(s) matches`,
@@ -101,26 +116,35 @@ async function onlyUnderMinIsr(cluster: Cluster, topics: readonly TopicMetadata[
   return topics.filter((topic) => topic.partitions.some((partition) => partition.isr.length < (minima.get(topic.name) ?? 1)));
 }
 
-/** Fails if the brokers have not observed that much time, because an empty list would say that every topic is in use. */
+/**
+ * Fails if the brokers have not observed that much time, because an empty list would say that every topic is in use. The formats
+ * that print only names cannot mark a topic that is still needed, so they leave it out.
+ */
 async function onlyUnused(
   out: Output,
   cluster: Cluster,
   topics: readonly TopicMetadata[],
   unusedMs: number,
-): Promise<TopicMetadata[]> {
+): Promise<ListedTopic[]> {
   const report = await describeTopicUsage(cluster, null);
   const problem = explainUnobserved(report, unusedMs);
   if (problem !== null) throw new CommandError('NOT_OBSERVED', problem);
-  const unused: TopicMetadata[] = [];
+  const unused: ListedTopic[] = [];
   let unobserved = 0;
   for (const topic of topics) {
     const usage = report.topics.get(topic.name);
     if (usage?.topicId !== topic.topicId || usage.observedMs < unusedMs) unobserved++;
-    else if (usage.unusedMs >= unusedMs) unused.push(topic);
+    else if (usage.unusedMs >= unusedMs) unused.push({ ...topic, dependents: usage.dependents });
   }
   if (unobserved > 0)
     out.note(`${unobserved} topic(s) are left out, because they were created or offline in the last ${formatDuration(unusedMs)}`);
-  return unused;
+  warnOfUnknownDependents(out, report);
+  if (out.format !== 'name' && out.format !== 'kafka') return unused;
+  const unneeded = unused.filter(({ dependents = [] }) => dependents.length === 0);
+  const needed = unused.length - unneeded.length;
+  if (needed > 0)
+    out.note(`${needed} unused topic(s) are left out, because they are still needed; omit -o ${out.format} to see by what`);
+  return unneeded;
 }
 
 /** Returns each topic's `min.insync.replicas`. Omits the topics whose configs the user may not describe. */

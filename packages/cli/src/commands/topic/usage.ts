@@ -1,5 +1,5 @@
 /**
- * `jackdaw topic usage`: shows a topic's recent producers and readers, and how far back the brokers can see.
+ * `jackdaw topic usage`: shows a topic's recent producers and readers, what depends on it, and how far back the brokers can see.
  */
 import { describeTopicUsage, type TopicUsage, type TopicUser } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
@@ -7,7 +7,7 @@ import { CommandError, exitCodes } from '../../failure.ts';
 import { expectTopic } from '../../find-topic.ts';
 import { formatBytes, formatDuration } from '../../input/quantities.ts';
 import type { Column } from '../../output/table.ts';
-import { coverageWarnings } from '../../topic-users.ts';
+import { coverageWarnings, dependentsText, warnOfUnknownDependents } from '../../topic-users.ts';
 
 const columns: readonly Column<TopicUser>[] = [
   { header: 'ROLE', value: (row) => row.role },
@@ -48,8 +48,10 @@ export const command = defineCommand({
     });
     if (out.isHumanReadable) {
       for (const [kind, explanation] of explanations) if (topic.users.some((row) => row.kind === kind)) out.note(explanation);
+      for (const dependent of topic.dependents) out.line(`needed by ${dependentsText([dependent])}`);
       out.note(observationText(topic));
     }
+    warnOfUnknownDependents(out, report);
     const warnings = coverageWarnings(report);
     for (const warning of warnings) out.warn(warning);
     return warnings.length > 0 ? exitCodes.partial : exitCodes.done;

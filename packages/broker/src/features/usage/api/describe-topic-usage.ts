@@ -1,10 +1,12 @@
 /**
- * DescribeTopicUsage v0, which is Jackdaw-specific: the producers and readers that this broker has seen. It needs DESCRIBE on the
- * topic. Without DESCRIBE on the cluster, it names only the requester's own clients and the groups that it may describe.
+ * DescribeTopicUsage v0, which is Jackdaw-specific: the producers and readers that this broker has seen, and the dependents that
+ * it knows of. It needs DESCRIBE on the topic. Without DESCRIBE on the cluster, the only users that it names are the requester's
+ * own clients and the groups that it may describe.
  */
 import { limitTable, Slices } from '@jackdaw/base';
 import { apis, clusterResourceName, ErrorCode, type DescribeTopicUsageResponse } from '@jackdaw/protocol';
 import { to } from '../../../core/security/access-guard.ts';
+import { listDependents } from '../list-dependents.ts';
 import { listUsers, type ListingOptions } from '../list-users.ts';
 import { defineHandler, type RequestContext } from '../../../api/dispatch/handler.ts';
 
@@ -17,17 +19,20 @@ export const describeTopicUsageHandler = defineHandler({
   access: ({ checkedByHandler }) => checkedByHandler(describeTopic, describeGroup, describeCluster),
   cost: { pool: 'listings' },
   handle: async (broker, request, context) => {
-    const { usage } = broker.features;
+    const { usage, lag, schedules } = broker.features;
     const { access } = context;
     const slices = new Slices('DescribeTopicUsage', broker, { owner: context.connection.owner });
     const nowMs = (): number => broker.clock.monotonicMs();
+    const selected = request.topics && new Set(request.topics);
+    const sources = { image: broker.image(), groups: broker.groups, lag, schedules };
+    const dependentsOf = request.wantsDependents ? await listDependents(sources, { topics: selected, access, slices }) : null;
     const startMs = nowMs();
     await usage.refresh(slices);
     const isVisible = visibilityFor(context);
     const isListing = request.topics === null;
     const topics: DescribeTopicUsageResponse['topics'] = [];
     let maxUsers = limitTable.listedTopicUsers.value;
-    for (const name of new Set(request.topics ?? broker.image().topicIdsByName.keys())) {
+    for (const name of selected ?? [...broker.image().topicIdsByName.keys()]) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const isAllowed = isListing ? access.wouldAllow(describeTopic, name) : access.allows(describeTopic, name);
       const topic = isAllowed ? broker.image().topicByName(name) : null;
@@ -35,10 +40,17 @@ export const describeTopicUsageHandler = defineHandler({
       const { users: seen, ...times } = usage.observe(topic, startMs);
       const users = isListing ? [] : await listUsers(seen, { isVisible, maxUsers, slices, nowMs });
       maxUsers -= users.length;
-      topics.push({ name, topicId: topic.id, ...times, users });
+      topics.push({ name, topicId: topic.id, ...times, users, dependents: dependentsOf?.(name) ?? [] });
     }
     const brokerIds = [...broker.image().brokers.keys()];
-    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, brokerIds, observedMs: usage.observedMs(startMs), topics };
+    return {
+      throttleTimeMs: 0,
+      errorCode: ErrorCode.NONE,
+      brokerIds,
+      observedMs: usage.observedMs(startMs),
+      topics,
+      hasDependents: request.wantsDependents,
+    };
   },
   errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, brokerIds: [], observedMs: 0, topics: [] }),
 });
