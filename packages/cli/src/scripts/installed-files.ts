@@ -23,7 +23,7 @@ export function launchers(home: string, node: string, program: string): Readonly
     files.set(`bin/windows/${name}.bat`, `@echo off\r\nrem ${launcherMark}\r\n${batch}\r\n`);
   };
   for (const name of [...scripts.keys(), ...alternatives.keys()]) add(name);
-  add('kafka-server-start', serverStart(jackdaw, quotedHome));
+  add('kafka-server-start', serverStart(jackdaw, shellQuote(node, 'linux'), quotedHome));
   // kafka-server-stop finds a broker by the command line that kafka-server-start gives it.
   const startBroker = `[ "$1" = kafka.Kafka ] && shift && exec ${quotedHome}/bin/kafka-server-start "$@"`;
   add('kafka-run-class', `${startBroker}\n${shellRun('kafka-run-class')}`);
@@ -40,14 +40,27 @@ require(process.argv[1]);
 `;
 }
 
-/** The broker replaces the shell, so that it gets the signals and can choose its heap size. */
-function serverStart(jackdaw: string, home: string): string {
+/** Does what the `setsid` command does, which macOS lacks. */
+const startDetached =
+  'require("node:child_process").spawn(process.argv[1], process.argv.slice(2), { detached: true, stdio: "inherit" }).unref()';
+
+/**
+ * The broker replaces the shell, so that it gets the signals and can choose its heap size.
+ *
+ * A daemon needs a session of its own. Kafka's `nohup` would not do, because Node.js resets ignored signals when it starts. The
+ * trap covers only the moment before the daemon has left the terminal's session.
+ */
+function serverStart(jackdaw: string, node: string, home: string): string {
   return `if [ "$1" = -daemon ] && [ $# -gt 1 ]; then
   shift
   logs=\${LOG_DIR:-${home}/logs}
   mkdir -p "$logs" && : >"$logs/kafkaServer.out" || exit 1
-  nohup "$0" "$@" >"$logs/kafkaServer.out" 2>&1 </dev/null &
-  exit 0
+  if command -v setsid >/dev/null; then
+    trap '' HUP
+    setsid /bin/sh "$0" "$@" >"$logs/kafkaServer.out" 2>&1 </dev/null &
+    exit 0
+  fi
+  exec ${node} -e '${startDetached}' -- /bin/sh "$0" "$@" >"$logs/kafkaServer.out" 2>&1 </dev/null
 fi
 case \${1:--} in
   -*) echo "USAGE: $0 [-daemon] server.properties [--override property=value]*" && exit 1 ;;

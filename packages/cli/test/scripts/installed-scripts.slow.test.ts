@@ -1,7 +1,8 @@
 /** Tests `jackdaw scripts install`, and the scripts that format, start and stop a node. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { loadConfig } from '@jackdaw/broker';
@@ -48,6 +49,42 @@ test('a node is formatted, started and stopped with the installed config', { ski
   await until('the broker has shut down', () => existsSync(join(home, 'data/.kafka_cleanshutdown')), { timeoutMs: 60_000 });
   assert.match(run('zookeeper-server-start.sh', 'config/zookeeper.properties').stdout, /ZooKeeper is not needed/);
 });
+
+for (const hasSetsid of [true, false]) {
+  test(
+    `a daemon outlives the hangup of its terminal ${hasSetsid ? 'with the usual PATH' : 'without a setsid command'}`,
+    { skip },
+    async (context) => {
+      const { home, run } = await install();
+      const [port, controllerPort] = await freePorts(2);
+      const listeners = `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`;
+      writeFileSync(
+        join(home, 'node.properties'),
+        `${listeners}\ncontroller.listener.names=CONTROLLER\nlog.dirs=data\nadmin.port=-1\n`,
+      );
+      const tools = makeDirectory('tools');
+      symlinkSync('/bin/mkdir', join(tools, 'mkdir'));
+      const env = hasSetsid ? process.env : { ...process.env, PATH: tools };
+      context.after(() => run('kafka-server-stop.sh'));
+      // A terminal that closes sends SIGHUP to its foreground process group, which this shell leads.
+      const session = spawn('/bin/sh', ['-c', 'bin/kafka-server-start.sh -daemon node.properties && echo started; read line'], {
+        cwd: home,
+        env,
+        detached: true,
+      });
+      context.after(() => session.kill());
+      await once(session.stdout, 'data');
+      const log = (): string => readFileSync(join(home, 'logs/kafkaServer.out'), 'utf8');
+      await until('the broker is ready', () => log().includes('Kafka Server started'), { timeoutMs: 60_000, lastSeen: log });
+      process.kill(-Number(session.pid), 'SIGHUP');
+      await once(session, 'exit');
+
+      assert.equal(run('kafka-topics', '--bootstrap-server', `127.0.0.1:${port}`, '--list').status, 0, log());
+      assert.equal(run('kafka-server-stop').status, 0);
+      await until('the broker has shut down', () => existsSync(join(home, 'data/.kafka_cleanshutdown')), { timeoutMs: 60_000 });
+    },
+  );
+}
 
 test("an installation keeps edited configs, and never replaces Kafka's own scripts", { skip }, async () => {
   const { home } = await install();
