@@ -2,6 +2,7 @@
 // lazily, so a cache made before the code has run would be nearly empty. This script therefore starts and stops a broker in a
 // temporary directory first, as `jackdaw server start` does.
 import { mkdtempSync, renameSync, writeFileSync } from 'node:fs';
+import { get } from 'node:http';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
@@ -10,6 +11,7 @@ import v8 from 'node:v8';
 import { codeCache, loadBundle } from '../packages/cli/bin/bundle.js';
 
 const limitMs = 30_000;
+const pollMs = 50;
 
 async function freePort() {
   const server = createServer().listen(0, '127.0.0.1');
@@ -26,23 +28,23 @@ async function freePort() {
  * @param {string} directory
  */
 async function runBroker(main, directory) {
-  const port = await freePort();
+  const [port, adminPort] = await Promise.all([freePort(), freePort()]);
+  let isStopping = false;
   const settings = [
     'node.id=1',
     `listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:${port}`,
     `controller.quorum.voters=1@127.0.0.1:${port}`,
     `log.dirs=${directory}`,
-    'admin.port=0',
+    `admin.port=${adminPort}`,
   ];
-  const say = process.stderr.write.bind(process.stderr);
-  process.stderr.write = (text) => {
-    // `server start` prints this message once it is serving.
-    if (!String(text).includes('is serving on port')) return say(text);
-    setImmediate(() => process.emit('SIGTERM'));
-    return true;
-  };
-  const exitCode = await main(['server', 'start', ...settings.flatMap((setting) => ['--set', setting])]);
-  process.stderr.write = say;
+  const running = main(['server', 'start', '--quiet', ...settings.flatMap((setting) => ['--set', setting])]);
+  const poll = setInterval(() => {
+    get(`http://127.0.0.1:${adminPort}/health/ready`, { agent: false }, (response) => {
+      if (response.resume().statusCode === 200 && !isStopping) isStopping = process.emit('SIGTERM');
+    }).on('error', () => undefined);
+  }, pollMs);
+  const exitCode = await running;
+  clearInterval(poll);
   if (exitCode !== 0) throw new Error(`the broker ended with exit code ${exitCode}`);
 }
 

@@ -34,6 +34,8 @@ function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport>
       handoverTimeoutMs: 0,
       sharedAddresses: [],
       damage: [],
+      droppedLogLines: 0,
+      lastLogDropMs: 0,
       ...changes[nodeId - 1],
     };
     return changes[nodeId - 1] === null ? [] : [[nodeId, report] as const];
@@ -99,6 +101,7 @@ test('each problem has one finding, with its impact and the symptom first', () =
     ],
     [withReports({ damage: [{ outcome: 'repaired', foundMs: 0, count: 1, names: [] }] }), / in 1 partition .*; it was repaired/],
     [withReports({ damage: [{ outcome: 'newer', foundMs: 0, count: 2, names: [] }] }), / in 2 partitions .*; it is unknown/],
+    [withReports({ droppedLogLines: 7, lastLogDropMs: 9_000_000 }), /^dropped_logs warning: Broker 1 has dropped 7 log line/],
     [withReports({ symptoms: [storageErrors] }), /^failing_requests unavailable: Writes .* KAFKA_STORAGE_ERROR .*\(t\)/],
     [withReports({ symptoms: [{ ...storageErrors, isBrokerFault: false }] }), /^failing_requests warning:/],
     [
@@ -191,4 +194,8 @@ test('a replica that a reassignment is adding neither counts as missing nor hide
       [1, 1],
     ],
   );
+});
+
+test('the warning about dropped log lines ends after an hour', () => {
+  assert.deepEqual(assessHealth(factsOf({}, [{ droppedLogLines: 7, lastLogDropMs: 6_000_000 }])), []);
 });

@@ -32,6 +32,8 @@ const empty: DescribeHealthResponse = {
   peers: [],
   sharedAddresses: [],
   damage: [],
+  droppedLogLines: 0,
+  lastLogDropMs: 0,
 };
 
 export const describeHealthHandler = defineHandler({

@@ -3,12 +3,13 @@
  * gate runs this file on the newest Node too.
  */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { fstatSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect as connectTls, createSecureContext, createServer as createTlsServer, type TLSSocket } from 'node:tls';
@@ -175,4 +176,25 @@ test('process._tickCallback runs pending ticks and promise continuations', async
 test('a piped stdout has _handle.setBlocking', () => {
   const script = 'process.stdout._handle.setBlocking(true)';
   assert.equal(spawnSync(process.execPath, ['-p', script], { encoding: 'utf8' }).stdout, '0\n');
+});
+
+test('a logger outlasts a stalled reader of a blocking stdout, and its last line is written at exit', onUnix, async (context) => {
+  const logger = new URL('../../src/runtime/logging/logger.js', import.meta.url);
+  const program = `
+    const { createLogger } = await import(${JSON.stringify(logger)});
+    const log = createLogger({ nodeId: 1, level: 'info', format: 'json' });
+    process.stdout._handle.setBlocking(true);
+    for (let line = 0; line < 10_000; line++) log.info({ line }, 'x'.repeat(200));
+    log.fatal('last');
+    process.stderr.write('not frozen');
+    process.exit(1);`;
+  const child = spawn(process.execPath, ['--input-type=module', '-e', program]);
+  context.after(() => child.kill('SIGKILL'));
+  assert.equal(String(await once(child.stderr, 'data')), 'not frozen');
+  const lines = (await text(child.stdout)).trimEnd().split('\n');
+  const records = lines.map((line) => JSON.parse(line) as { msg: string; line?: number; droppedLines?: number });
+  const droppedLines = records.reduce((sum, record) => sum + (record.droppedLines ?? 0), 0);
+  assert.ok(droppedLines > 0);
+  assert.equal(droppedLines + records.filter(({ line }) => line !== undefined).length, 10_000);
+  assert.equal(records.at(-1)?.msg, 'last');
 });

@@ -67,6 +67,7 @@ export class Output {
   readonly stderr: TextSink;
   readonly #options: OutputOptions;
   #call: Invocation;
+  #messages: TextSink;
   #failure: Error | undefined;
 
   constructor(options: OutputOptions) {
@@ -75,6 +76,7 @@ export class Output {
     this.format = options.format;
     this.isVerbose = options.isVerbose;
     this.stderr = options.stderr;
+    this.#messages = options.stderr;
   }
 
   get paint(): Paint {
@@ -166,6 +168,11 @@ export class Output {
     this.#call = withDataDir(this.#call, dataDir);
   }
 
+  /** Makes later notes, warnings and errors go to this sink. */
+  redirectMessages(sink: TextSink): void {
+    this.#messages = sink;
+  }
+
   /** Prints an informational message to stderr, unless `-q` is set. */
   note(text: string): void {
     if (!this.#options.isQuiet) this.#message(this.expandCommands(text));
@@ -186,7 +193,7 @@ export class Output {
   }
 
   #message(line: string): void {
-    this.#options.stderr.write(`${printable(line)}\n`);
+    this.#messages.write(`${printable(line)}\n`);
   }
 
   async listing<Row>(listing: Listing<Row>): Promise<void> {

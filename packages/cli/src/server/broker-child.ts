@@ -4,8 +4,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { AdminEndpoints } from '@jackdaw/broker';
+import type { AdminEndpoints, LineOutput } from '@jackdaw/broker';
 import type { Failure } from '../failure.ts';
+import { relayLog } from './relay-log.ts';
 import { UnitChannel, type BrokerMessage, type SupervisorMessage } from './unit-channel.ts';
 
 export interface BrokerChild {
@@ -42,14 +43,14 @@ const canAcceptTimeoutMs = 500;
 
 /**
  * Starts a broker as a child process, by running this process's command line again for the given instance. `unit` serves the
- * broker's requests for the metrics and health of all the supervisor's brokers.
+ * broker's requests for the metrics and health of all the supervisor's brokers. The broker's log goes to `output`.
  */
-export function spawnBroker(instance: number, unit: AdminEndpoints, events: ChildEvents): BrokerChild {
+export function spawnBroker(instance: number, unit: AdminEndpoints, output: LineOutput, events: ChildEvents): BrokerChild {
   const child: ChildProcess = spawn(
     process.execPath,
     [...process.execArgv, ...process.argv.slice(1), `--supervised=${instance}`],
     {
-      stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       serialization: 'advanced',
       // In a process group of its own, the broker does not get the terminal's Ctrl-C, and the supervisor decides when it stops.
       detached: process.platform !== 'win32',
@@ -67,6 +68,8 @@ export function spawnBroker(instance: number, unit: AdminEndpoints, events: Chil
     onRequest: (request) => (request === 'metrics' || request === 'canAccept' ? unit.metrics() : unit.health(request)),
   });
   child.on('message', (message, handle) => channel.receive(message, handle));
+  if (child.stdout) relayLog(child.stdout, output, () => child.exitCode !== null || child.signalCode !== null);
+  child.on('exit', () => child.stdout?.resume());
   if (child.stderr) createInterface({ input: child.stderr }).on('line', events.onErrorLine);
   child.on('error', (error) => {
     if (child.pid === undefined) spawnError = error;

@@ -34,7 +34,7 @@ export async function runSupervised(args: ServerArgs, context: Context, instance
     const config = {
       ...loaded.config,
       clusterId: loaded.config.clusterId ?? start.clusterId,
-      log: { ...loaded.config.log, instance },
+      log: { ...loaded.config.log, instance, ...(start.isTerminal && { isTerminal: true }) },
     };
     await runBroker(
       { ...loaded, config },

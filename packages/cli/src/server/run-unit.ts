@@ -29,10 +29,12 @@ export async function runUnit({ config, brokers }: UnitPlan, context: Context, s
   const { memoryLimitBytes: shareBytes = Infinity } = (await fromBroker('platformForOneOf'))(brokers.length);
   const configuredBytes = config.view.number('jackdaw.memory.bytes');
   const memoryLimitBytes = configuredBytes < 0 ? shareBytes : Math.min(shareBytes, configuredBytes);
+  const output = (await fromBroker('standardOutput'))();
   const endpoints = unitEndpoints(() => supervisor);
   const supervisor: Supervisor = new Supervisor({
     brokers,
-    spawn: (instance, events) => spawnBroker(instance, endpoints, events),
+    spawn: (instance, events) => spawnBroker(instance, endpoints, output, events),
+    isTerminal: context.out.isTerminal,
     timers,
     nowMs: () => performance.now(),
     log,

@@ -14,6 +14,8 @@ import type { PlannedBroker } from './unit-plan.ts';
 export interface SupervisorOptions {
   readonly brokers: readonly Omit<PlannedBroker, 'config'>[];
   readonly spawn: (instance: number, events: ChildEvents) => BrokerChild;
+  /** Whether the brokers' logs end up on a terminal. */
+  readonly isTerminal?: boolean;
   readonly timers: Timers;
   readonly nowMs: () => number;
   readonly log: Pick<Logger, 'info' | 'warn' | 'error'>;
@@ -210,6 +212,7 @@ export class Supervisor {
         directories: member.directories,
         hasServed: member.port !== null,
         clusterId: this.#clusterId,
+        ...(this.#options.isTerminal === true && { isTerminal: true }),
       });
       if (this.#mayServe) member.child?.send({ type: 'serve' });
     }

@@ -15,6 +15,8 @@ export type SupervisorMessage =
       readonly hasServed: boolean;
       /** The cluster that the broker must belong to, or null if no broker of the unit has reported it yet. */
       readonly clusterId: string | null;
+      /** Set if the supervisor copies the broker's log to a terminal. */
+      readonly isTerminal?: true;
     }
   /** The broker may serve clients as soon as it has joined the cluster. */
   | { readonly type: 'serve' }

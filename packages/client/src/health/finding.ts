@@ -24,6 +24,7 @@ export type FindingKind =
   | 'full_disk'
   | 'low_disk'
   | 'damaged_data'
+  | 'dropped_logs'
   | 'compaction_behind'
   | 'wrong_clock'
   | 'wrong_address'

@@ -5,6 +5,7 @@ import { clockFindings } from './clock-rules.ts';
 import { cpuLimitRemedy, hasSlowDisk, isThrottled, throttlingText } from './cpu-rules.ts';
 import { damageFindings } from './damage-rules.ts';
 import { brokersNamed, failedDiskRemedy, partitionsHave, type HealthFinding, type HealthImpact } from './finding.ts';
+import { droppedLogFindings } from './log-rules.ts';
 import type { PartitionProblems } from './partition-problems.ts';
 import { sickBrokerRemedy, sickBrokerText } from './sick-broker-text.ts';
 import type { HealthSurvey, NodeReport } from './survey.ts';
@@ -35,6 +36,7 @@ export function assessHealth(facts: HealthFacts): HealthFinding[] {
     ...nodeFindings(facts),
     ...[...directoriesOf(facts)].flatMap(([nodeId, directories]) => directories.flatMap((one) => diskFindings(nodeId, one))),
     ...damageFindings(reports),
+    ...droppedLogFindings(reports),
   ];
   return findings.sort((a, b) => impacts.indexOf(a.impact) - impacts.indexOf(b.impact));
 }

@@ -89,6 +89,9 @@ export const describeHealthResponse = message(
     cpuLimitMillicores: tagged(3, int32),
     cpuThrottledPercent: tagged(4, int16),
     cpuDelayMs: tagged(5, int32),
+    /** The log lines that the node has dropped since it started, and the time of the latest. Both are 0 before release 0.8.0. */
+    droppedLogLines: tagged(6, int64),
+    lastLogDropMs: tagged(7, int64),
   },
 );
 export type DescribeHealthResponse = Body<typeof describeHealthResponse>;

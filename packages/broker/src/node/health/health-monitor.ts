@@ -8,6 +8,7 @@ import type { PartitionName } from '../../core/replica/replica-events.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
 import type { UncommittedTails } from '../../core/replica/uncommitted-tails.ts';
 import type { Maintenance } from '../../core/storage/maintenance.ts';
+import { droppedLogLines } from '../../runtime/logging/standard-streams.ts';
 import type { SicknessWatch } from '../sickness-watch.ts';
 import { checkAddresses, type AddressCheck } from './address-check.ts';
 import { cleanerSymptoms } from './cleaner-symptom.ts';
@@ -39,6 +40,7 @@ export class HealthMonitor {
     const { environment, core, services, sickness, outcomes, maintenance } = this.#parts;
     const { slowestLogDir, fsyncMs, laggingReplicas } = sickness.latest;
     const { handoverMs } = this.#parts.replica.tails;
+    const dropped = droppedLogLines();
     return {
       clusterId: services.clusterId(),
       nodeId: environment.config.nodeId,
@@ -61,6 +63,8 @@ export class HealthMonitor {
       peers: [],
       sharedAddresses: [],
       damage: environment.damage.summaries({ mayName, isInSync: (partition) => this.#isInSync(partition) }),
+      droppedLogLines: dropped.count,
+      lastLogDropMs: dropped.lastMs,
     };
   }
 

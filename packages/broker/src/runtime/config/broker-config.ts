@@ -56,7 +56,12 @@ export interface BrokerConfig {
   readonly consolePort: number | null;
   /** The schema registry's address, or null if it is disabled. */
   readonly api: { readonly host: string; readonly port: number } | null;
-  readonly log: { readonly level: LogLevel; readonly format: LogFormat; readonly instance?: number };
+  readonly log: {
+    readonly level: LogLevel;
+    readonly format: LogFormat;
+    readonly instance?: number;
+    readonly isTerminal?: boolean;
+  };
   readonly metricsPerPartition: 'auto' | 'on' | 'off';
   readonly view: ConfigView;
 }

@@ -1,5 +1,5 @@
 /**
- * Creates a broker's pino logger, which writes one JSON object per line, or human-readable lines on a terminal. Nothing is
+ * Creates a broker's pino logger, which writes one JSON object per line, or human-readable lines on a terminal. No logger is
  * global, because several brokers may run in one process. Pretty-printing runs in-process, because a worker thread would
  * outlive its broker.
  *
@@ -10,13 +10,12 @@
 import pino from 'pino';
 import pretty from 'pino-pretty';
 import type { LogFormat, LogLevel } from '../config/broker-config.ts';
+import { standardOutput } from './standard-streams.ts';
 
 export type Logger = pino.Logger;
 
 /** String fields are truncated to this many characters. */
 export const maxLoggedLength = 256;
-/** The limit on log output that is buffered while standard output is not writable. */
-const maxWaitingLogBytes = 1 << 20;
 /** Stack traces are mostly trusted text, so they get a higher limit. */
 const maxStackLength = 8192;
 
@@ -37,8 +36,12 @@ export interface LoggerOptions {
 const secretFields = ['password', 'secret', 'token', 'credentials', 'saslAuthBytes', 'authBytes'];
 
 export function createLogger(options: LoggerOptions): Logger {
-  const destination = options.destination ?? standardOutput();
-  const isTerminal = options.isTerminal ?? (options.destination === undefined && process.stdout.isTTY === true);
+  const { destination, isTerminal = destination === undefined && process.stdout.isTTY === true } = options;
+  if (destination === undefined) {
+    const output = standardOutput();
+    output.describeGap = gapDescriber({ ...options, isTerminal });
+    return createLogger({ ...options, isTerminal, destination: output });
+  }
   const isPretty = options.format === 'pretty' || (options.format === 'auto' && isTerminal);
   return pino(
     {
@@ -53,11 +56,15 @@ export function createLogger(options: LoggerOptions): Logger {
   );
 }
 
-/** A full disk or a blocked pipe must not stop the broker, so lines are buffered up to a limit and then dropped. */
-function standardOutput(): pino.DestinationStream {
-  const output = pino.destination({ dest: 1, sync: true, maxLength: maxWaitingLogBytes });
-  output.on('error', () => undefined);
-  return output;
+/** Returns a function that formats the warning about dropped lines like any other line, whatever the log level. */
+function gapDescriber(options: LoggerOptions): (count: number) => string {
+  let line = '';
+  let logger: Logger | undefined;
+  return (count) => {
+    logger ??= createLogger({ ...options, level: 'warn', destination: { write: (text) => (line = text) } });
+    logger.warn({ droppedLines: count }, `dropped ${count} log lines, because standard output was not writable`);
+    return line;
+  };
 }
 
 /** Sanitizes client-supplied text for a log line or an error message, by truncating it and escaping control characters. */

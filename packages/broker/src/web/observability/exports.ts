@@ -7,3 +7,5 @@ export { latencyBucketsSeconds, LatencyHistogram } from '../../runtime/metrics/l
 export { clientText, createLogger, maxLoggedLength, type Logger, type LoggerOptions } from '../../runtime/logging/logger.ts';
 export { BrokerMetrics, type FailoverKind, type MetricsOptions, type MetricSources } from './metrics.ts';
 export { RequestMetrics, type ApiMetrics, type RequestObservation } from './request-metrics.ts';
+export type { LineOutput } from '../../runtime/logging/line-output.ts';
+export { standardError, standardOutput } from '../../runtime/logging/standard-streams.ts';

@@ -8,7 +8,8 @@
 import { prometheusContentType } from 'prom-client';
 import type { Timer } from '@jackdaw/base';
 import type { Platform } from '../../runtime/platform/platform.ts';
-import { gauge, type Family, type HistogramFamily } from '../../runtime/metrics/family.ts';
+import { droppedLogLines } from '../../runtime/logging/standard-streams.ts';
+import { counter, gauge, type Family, type HistogramFamily } from '../../runtime/metrics/family.ts';
 import { LatencyHistogram } from '../../runtime/metrics/latency-histogram.ts';
 import { LoopStats } from './loop-stats.ts';
 import { MetricRegistry } from './metric-registry.ts';
@@ -115,7 +116,12 @@ export class BrokerMetrics {
     await this.#options.sources.prepare?.();
     const processFamilies = (await this.#process?.families()) ?? [];
     const processText = (await this.#process?.text()) ?? '';
-    const families = [...processFamilies, ...this.#ownFamilies(), ...requestFamilies([...this.requests.apis()])];
+    const droppedLines = counter(
+      'jackdaw_logger_dropped_lines_total',
+      'Log lines that were dropped because standard output was not writable',
+      () => droppedLogLines().count,
+    );
+    const families = [...processFamilies, ...this.#ownFamilies(), droppedLines, ...requestFamilies([...this.requests.apis()])];
     return await pageStream(this.#parts(processText, families), 'GET /metrics', this.#options.platform);
   }
 

@@ -298,6 +298,7 @@ const findingLabels: Readonly<Record<FindingKind, string | null>> = {
   full_disk: 'Full disk',
   failed_disk: 'Failed disk',
   damaged_data: 'Damage',
+  dropped_logs: 'Dropped logs',
   no_controller: null,
   offline_partitions: null,
   under_min_isr: null,

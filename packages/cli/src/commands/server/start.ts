@@ -41,6 +41,8 @@ export const command: Command = defineCommand({
     const stopFile = args['stop-file'] ?? registerWindowsNode(args['kafka-home']);
     const plan = await planUnit(args, context, loaded);
     for (const warning of plan?.warnings ?? []) context.out.warn(warning);
+    // A paused terminal must not freeze a broker that prints a message.
+    context.out.redirectMessages((await fromBroker('standardError'))());
     if (plan !== null && plan.brokers.length > 1) {
       await runUnit(plan, context, AbortSignal.any([context.signal, signalOfFile(stopFile)]));
       return exitCodes.done;
