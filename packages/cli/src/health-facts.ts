@@ -36,6 +36,8 @@ export interface AssessedPartition {
   readonly replicas: readonly number[];
   /** The replicas that remain when the partition's reassignment is complete. */
   readonly targetReplicas: readonly number[];
+  /** 1 if the user may not read the topic's configs. */
+  readonly minInsyncReplicas: number;
   /** Each count is 0 or 1. */
   readonly problems: PartitionProblems;
 }
@@ -83,11 +85,12 @@ async function readPartitions({ cluster, hasController }: ClusterSurvey): Promis
     topic.partitions.map(({ partition, leaderId: leader, replicas, isr }): AssessedPartition => {
       const { adding: addingReplicas = [], removing = [] } = moves.get(partitionKey(topic.name, partition)) ?? {};
       const problems = { ...noPartitionProblems };
+      const minInsyncReplicas = minima.get(topic.name) ?? 1;
       for (const counts of [problems, totals]) {
-        countPartition(counts, { leader, replicas, isr, addingReplicas }, minima.get(topic.name) ?? 1);
+        countPartition(counts, { leader, replicas, isr, addingReplicas }, minInsyncReplicas);
       }
       const targetReplicas = replicas.filter((id) => !removing.includes(id));
-      return { name: `${topic.name}-${partition}`, replicas, targetReplicas, problems };
+      return { name: `${topic.name}-${partition}`, replicas, targetReplicas, minInsyncReplicas, problems };
     }),
   );
   return { partitions, totals, hasHiddenConfigs: minima.size < topics.length };

@@ -1,11 +1,10 @@
 /**
  * Finds replicas and voters that share a machine, so that one failure would take several of them. It does no I/O.
  */
-import type { DescribedBroker, QuorumDescription } from '@jackdaw/client';
+import { votersByMachine, type DescribedBroker, type QuorumAddresses } from '@jackdaw/client';
 import { canSeparateMachines, hasSharedMachines, sitesOf, someNames } from '@jackdaw/metadata';
 
 type Broker = Pick<DescribedBroker, 'nodeId' | 'host' | 'rack' | 'machine' | 'instance' | 'isFenced'>;
-type Quorum = Pick<QuorumDescription, 'nodes'> & { readonly voters: readonly { readonly replicaId: number }[] };
 
 export interface VotersOnMachine {
   readonly machine: string;
@@ -32,34 +31,11 @@ export function partitionsSharingMachines(
 }
 
 /** Returns the machines that run several voters, if another machine runs a broker and no voter. */
-export function votersSharingMachines(quorum: Quorum, brokers: readonly Broker[]): VotersOnMachine[] {
+export function votersSharingMachines(quorum: QuorumAddresses, brokers: readonly Broker[]): VotersOnMachine[] {
   const byMachine = votersByMachine(quorum, brokers);
   const hasSpareMachine = brokers.some(({ machine, isFenced }) => machine !== null && !isFenced && !byMachine.has(machine));
   if (!hasSpareMachine) return [];
   return [...byMachine].filter(([, voters]) => voters.length > 1).map(([machine, voters]) => ({ machine, voters }));
-}
-
-/**
- * Groups the voters by machine. A controller-only node does not register, so its machine is inferred from its address: it is the
- * machine of the brokers with the same host, or else the host itself. A voter whose machine stays unknown is omitted.
- */
-export function votersByMachine({ voters, nodes }: Quorum, brokers: readonly Broker[]): ReadonlyMap<string, readonly number[]> {
-  const hostsOf = (id: number): string[] => nodes.find(({ nodeId }) => nodeId === id)?.listeners.map(({ host }) => host) ?? [];
-  const machineOf = (id: number): string | null => {
-    const registered = brokers.find(({ nodeId }) => nodeId === id);
-    if (registered !== undefined) return registered.machine;
-    const [host] = hostsOf(id);
-    if (host === undefined) return null;
-    const neighbours = brokers.filter((one) => [one.host, one.machine, ...hostsOf(one.nodeId)].includes(host));
-    const [machine = host, ...others] = new Set(neighbours.map((one) => one.machine));
-    return others.length === 0 ? machine : null;
-  };
-  const byMachine = new Map<string, number[]>();
-  for (const id of voters.map(({ replicaId }) => replicaId).toSorted((a, b) => a - b)) {
-    const machine = machineOf(id);
-    if (machine !== null) byMachine.set(machine, [...(byMachine.get(machine) ?? []), id]);
-  }
-  return byMachine;
 }
 
 /** Describes the findings for `cluster health`, each with its remedy. */
@@ -73,5 +49,13 @@ export function sharedMachineWarnings(partitions: readonly string[], voters: rea
       (one) =>
         `voters ${one.voters.join(', ')} share machine ${one.machine}; add a voter on another machine, then remove one of these`,
     ),
+  ];
+}
+
+/** Returns a clause if the brokers' machines are unknown, so that the lack of a warning is not taken for safety. */
+export function unknownMachines(brokers: readonly Pick<Broker, 'machine'>[]): string[] {
+  if (brokers.length < 2 || brokers.every(({ machine }) => machine !== null)) return [];
+  return [
+    'whether the cluster can lose a machine: that needs DESCRIBE on the cluster, and brokers that have registered their machines',
   ];
 }

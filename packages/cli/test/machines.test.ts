@@ -1,7 +1,8 @@
 /** Tests which replicas and voters `cluster health` reports as sharing a machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { partitionsSharingMachines, votersByMachine, votersSharingMachines } from '../src/machines.ts';
+import { votersByMachine } from '@jackdaw/client';
+import { partitionsSharingMachines, votersSharingMachines } from '../src/machines.ts';
 import { brokerWith } from './balance/situations.ts';
 
 /** Returns brokers 1, 2, … on these machines. */

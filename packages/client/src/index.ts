@@ -174,6 +174,8 @@ export {
   type TopicUser,
   type UsageCoverage,
 } from './admin/topic-usage.ts';
+export { acceptedRisksKey, FailureDomains, failureRiskText, type FailureRisk } from './health/failure-domains.ts';
+export { votersByMachine, type QuorumAddresses } from './health/voter-machines.ts';
 export { findingText, type FindingKind, type HealthFinding } from './health/finding.ts';
 export { hungDiskMs } from '@jackdaw/metadata';
 export { findHungDisk, withHungDisk } from './health/hung-disks.ts';

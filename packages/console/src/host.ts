@@ -3,7 +3,14 @@
  */
 import type { Buffer } from 'node:buffer';
 import type { Clock, Limits, Randomness, Scheduler } from '@jackdaw/base';
-import { type AuditEvent, type BrokerSocket, type HealthSurvey, type RecordPart, type SchemaFrame } from '@jackdaw/client';
+import {
+  type AuditEvent,
+  type BrokerSocket,
+  type FailureRisk,
+  type HealthSurvey,
+  type RecordPart,
+  type SchemaFrame,
+} from '@jackdaw/client';
 import type { Placement, PlacementBroker } from '@jackdaw/client/drain';
 import type { LoginSecrets, PendingLogin } from '@jackdaw/client/openid';
 import type { BrokerState, ClusterState, Exchange, LargeBatches, PartitionState, RequestScope, TopicState } from '@jackdaw/http';
@@ -153,6 +160,8 @@ export interface HealthSurveys {
   survey(): Promise<HealthSurvey>;
   /** Returns the last survey, or null if none has finished within `maxAgeMs`. */
   latest(maxAgeMs: number): HealthSurvey | null;
+  /** The machines and racks that the cluster could not lose when the last survey began. */
+  readonly failureRisks: readonly FailureRisk[];
 }
 
 export interface ConsoleHost {

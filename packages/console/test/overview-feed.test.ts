@@ -42,7 +42,7 @@ class Fixture {
       },
       areMovesPaused: () => false,
       draining: () => [],
-      health: { latest: () => survey },
+      health: { latest: () => survey, failureRisks: [] },
     } as unknown as ConsoleHost;
     const stats = {
       brokers: new Map(),

@@ -195,6 +195,7 @@ export class MockCluster {
       bytes: 412 * gibibyte,
       isBalancePaused: this.isBalancePaused,
       quorumRisk: null,
+      failureRisks: [],
     };
   }
 

@@ -49,6 +49,8 @@ export function brokerSettings(state: DevState, broker: DevBroker, { host, call 
     'group.initial.rebalance.delay.ms=0',
     `jackdaw.console.command=${call.program}`,
     `jackdaw.console.dev.options=${call.dataDirOption.trim()}`,
+    // A dev cluster runs on one machine by design, unless the user simulates several.
+    ...(state.sets.some((set) => set.startsWith('jackdaw.machine=')) ? [] : ['jackdaw.health.accepted.risks=machine']),
     ...state.sets
       .map((set) => set.replaceAll('{id}', String(broker.id)))
       .map((set) => (state.isSecure === true ? withOwnLogin(set) : set)),

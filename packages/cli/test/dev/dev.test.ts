@@ -119,5 +119,6 @@ test('broker settings list the voters and expand {id}', () => {
   assert.equal(settings.at(-1), 'broker.rack=rack-2');
   assert.ok(settings.includes('jackdaw.console.command=npx jackdaw'));
   assert.ok(settings.includes('jackdaw.console.dev.options=--data-dir ./data'));
+  assert.ok(settings.includes('jackdaw.health.accepted.risks=machine'));
   assert.deepEqual([1, 2, 3, 4, 5, 9].map(voterCount), [1, 1, 3, 3, 5, 5]);
 });

@@ -2,6 +2,7 @@
 import type { BrokerRow, HistoryPoint, Overview as OverviewData, Verdict } from '../../src/contract.ts';
 import { bytes, count, duration, plural, short } from '../format.ts';
 import { Attention } from '../overview/attention.tsx';
+import { FailureRisks } from '../overview/failure-risks.tsx';
 import { PartitionMap } from '../overview/partition-map.tsx';
 import { Timeline } from '../overview/timeline.tsx';
 import { BrokerTable } from '../parts/broker-table.tsx';
@@ -82,6 +83,7 @@ function VerdictPanel({ data }: { data: OverviewData }) {
         <span class="quiet"> · term {count(data.term)}</span>
       </p>
       {data.quorumRisk !== null && <p class="risk">At risk: {data.quorumRisk}. Add another voter.</p>}
+      <FailureRisks risks={data.failureRisks} />
       {data.loneBrokerWarning !== undefined && (
         <p class="risk">
           <Prose text={data.loneBrokerWarning} />.

@@ -14,6 +14,8 @@ export interface Overview {
   readonly voters: readonly number[];
   /** Describes the effect of losing one voter. Null if the quorum survives the loss of any single voter. */
   readonly quorumRisk: string | null;
+  /** The machines and racks whose loss would end the quorum or stop writes, with remedies. They do not affect the verdict. */
+  readonly failureRisks: readonly string[];
   /** Present if there is one broker, and its config suggests that others are expected. */
   readonly loneBrokerWarning?: string;
   /** Present if the broker that serves the console does not use a mounted volume or its data. */

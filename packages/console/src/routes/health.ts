@@ -2,7 +2,7 @@
  * Computes the cluster overview and its health verdict, with reasons and remedies.
  */
 import { expectDefined } from '@jackdaw/base';
-import { assessHealth, findingText, quorumRisk, unknownFacts } from '@jackdaw/client';
+import { assessHealth, failureRiskText, findingText, quorumRisk, unknownFacts } from '@jackdaw/client';
 import type { HealthFacts, NodeReport, SickBroker } from '@jackdaw/client';
 import type { BrokerRow, Overview } from '../contract.ts';
 import type { ConsoleHost } from '../host.ts';
@@ -30,6 +30,7 @@ export function overviewOf(parts: OverviewSources): Overview {
     term,
     voters,
     quorumRisk: quorumRisk(voters, new Set([...voters, ...brokers.map(({ id }) => id)]).size),
+    failureRisks: host.health.failureRisks.map(failureRiskText),
     ...(brokers.length === 1 && host.loneBrokerWarning !== undefined && { loneBrokerWarning: host.loneBrokerWarning }),
     ...(host.volumeWarning ? { volumeWarning: host.volumeWarning } : {}),
     brokers,

@@ -72,6 +72,7 @@ const own = new Set([
   'jackdaw.durability',
   'jackdaw.fenced.broker.listing.ms',
   'jackdaw.handover.timeout.ms',
+  'jackdaw.health.accepted.risks',
   'jackdaw.health.slow.request.ms',
   'jackdaw.sideline.enable',
   'jackdaw.sideline.lag.ms',

@@ -2,7 +2,7 @@
  * This node's source of health facts: its own report, and a survey of the cluster. A survey runs only when /health/settled, the
  * console or a scrape needs one.
  */
-import { surveyHealth, type HealthSurvey, type NodeReport } from '@jackdaw/client';
+import { surveyHealth, type FailureRisk, type HealthSurvey, type NodeReport } from '@jackdaw/client';
 import type { LogManager } from '@jackdaw/log';
 import type { PartitionName } from '../../core/replica/replica-events.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
@@ -13,10 +13,12 @@ import type { SicknessWatch } from '../sickness-watch.ts';
 import { checkAddresses, type AddressCheck } from './address-check.ts';
 import { cleanerSymptoms } from './cleaner-symptom.ts';
 import type { CpuThrottling } from './cpu-throttling.ts';
+import { findFailureRisks, type FailureRiskParts } from './failure-risks.ts';
 import { peerSource, runningNodes, type PeerSourceParts } from './peer-source.ts';
 import type { RequestOutcomes } from './request-outcomes.ts';
 
 export interface HealthMonitorParts extends PeerSourceParts {
+  readonly services: PeerSourceParts['services'] & FailureRiskParts['services'];
   readonly logManager: LogManager;
   readonly replica: { readonly replicas: Pick<ReplicaManager, 'get'>; readonly tails: Pick<UncommittedTails, 'handoverMs'> };
   readonly sickness: SicknessWatch;
@@ -29,10 +31,16 @@ export class HealthMonitor {
   readonly #parts: HealthMonitorParts;
   #running: Promise<HealthSurvey> | null = null;
   #latest: { readonly survey: HealthSurvey; readonly atMs: number } | null = null;
+  #failureRisks: readonly FailureRisk[] = [];
   #addressCheck: Promise<AddressCheck> | null = null;
 
   constructor(parts: HealthMonitorParts) {
     this.#parts = parts;
+  }
+
+  /** The machines and racks that the cluster could not lose when the last survey began. */
+  get failureRisks(): readonly FailureRisk[] {
+    return this.#failureRisks;
   }
 
   /** Names only the topics that `mayName` accepts. */
@@ -103,6 +111,7 @@ export class HealthMonitor {
   }
 
   async #survey(): Promise<HealthSurvey> {
+    this.#failureRisks = await findFailureRisks(this.#parts);
     const source = peerSource(this.#parts, () => this.report());
     try {
       const survey = await surveyHealth(source, [

@@ -40,6 +40,16 @@ export function* healthFamily({ services, core, monitor }: HealthParts): Generat
   );
 }
 
+/** Only the active controller reports the risks, because they belong to the whole cluster. */
+export function failureRiskFamily({ core, monitor }: HealthParts): Family {
+  const risks = core.controllerDriver.isActive ? monitor.failureRisks : [];
+  const labelSets = risks.flatMap(({ domain, names, effect }) => names.map((name) => ({ domain, name, effect })));
+  const distinct = new Map(labelSets.map((labels) => [Object.values(labels).join(), labels]));
+  return gauge('jackdaw_health_failure_risk', 'A machine or rack whose loss would end the quorum or stop writes', () =>
+    [...distinct.values()].map((labels) => ({ labels, value: 1 })),
+  );
+}
+
 function labelsOf({ kind, impact, nodeId }: HealthFinding): [kind: string, impact: string, brokerId: string] {
   return [kind, impact, nodeId === null ? '' : String(nodeId)];
 }

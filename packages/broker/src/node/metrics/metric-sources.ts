@@ -17,7 +17,7 @@ import type { ReplicaCore } from '../replica-core.ts';
 import { cleanerFamilies } from './cleaner-families.ts';
 import { groupFamilies, transactionFamilies } from './coordinator-families.ts';
 import { diskFamilies } from './disk-families.ts';
-import { healthFamily, prepareHealthFamily, type HealthParts } from './health-families.ts';
+import { failureRiskFamily, healthFamily, prepareHealthFamily, type HealthParts } from './health-families.ts';
 import { networkFamilies, type NetworkParts } from './network-families.ts';
 import { partitionFamilies } from './partition-families.ts';
 import { controllerFamilies, raftFamilies } from './quorum-families.ts';
@@ -41,7 +41,7 @@ export function metricSources(parts: MetricParts): MetricSources {
       yield { bounded: diskFamilies(parts.disks, services.logManager.failed) };
       yield { bounded: cleanerFamilies(parts.cleaner(), services.logManager) };
       yield { bounded: yield* controllerFamilies(core) };
-      yield { bounded: [yield* healthFamily(parts)] };
+      yield { bounded: [yield* healthFamily(parts), failureRiskFamily(parts)] };
       yield { bounded: raftFamilies(core) };
       yield { bounded: groupFamilies(services, replica.coordinators) };
       yield { bounded: transactionFamilies(services, replica.coordinators) };

@@ -2,16 +2,19 @@
  * `jackdaw cluster health`: reports whether the cluster is healthy, with details.
  *
  * A cluster is healthy if the shared health rules find nothing worse than a warning. This command adds warnings of its own: a
- * quorum that cannot lose a voter, replicas or voters that needlessly share a machine, and a limit that is nearly reached.
- * With `--exit-code`, an unhealthy cluster makes the command fail.
+ * quorum that cannot lose a voter, a machine or rack that the cluster cannot lose, replicas or voters that needlessly share a
+ * machine, and a limit that is nearly reached. With `--exit-code`, an unhealthy cluster makes the command fail.
  *
  * Stuck schedules and the problems of mirrors and backups are reported but do not make the cluster unhealthy, so that no client's
  * record, other cluster or object store can stop a rolling restart.
  */
 import {
+  acceptedRisksKey,
   describeBackup,
   describeMirrors,
   directoriesOf,
+  FailureDomains,
+  failureRiskText,
   findingText,
   findNearLimits,
   hasHiddenTopics,
@@ -25,6 +28,7 @@ import {
   type BrokerLimit,
   type BrokerStorage,
   type Cluster,
+  type FailureRisk,
   type FindingKind,
   type HealthFinding,
   type PartitionProblems,
@@ -41,7 +45,13 @@ import { assessCluster } from '../../health-facts.ts';
 import { hiddenTopicsWarning } from '../../hidden-topics.ts';
 import { exitCodes } from '../../failure.ts';
 import { duration, flag } from '../../input/options.ts';
-import { partitionsSharingMachines, sharedMachineWarnings, votersSharingMachines, type VotersOnMachine } from '../../machines.ts';
+import {
+  partitionsSharingMachines,
+  sharedMachineWarnings,
+  unknownMachines,
+  votersSharingMachines,
+  type VotersOnMachine,
+} from '../../machines.ts';
 import { sheetLines, type Sheet } from '../../output/output.ts';
 import type { Tone } from '../../output/style.ts';
 import { renderFacts } from '../../output/table.ts';
@@ -92,6 +102,8 @@ interface Health {
   readonly replicasSharingMachine: readonly string[];
   /** The machines with several voters, if another machine has none. */
   readonly votersSharingMachine: readonly VotersOnMachine[];
+  /** The machines and racks whose loss would end the quorum or stop writes, unless that risk has been accepted. */
+  readonly failureRisks: readonly FailureRisk[];
   /** Risks that cause no harm now but would after the next failure, or with more load. */
   readonly warnings: readonly string[];
 }
@@ -152,6 +164,13 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
     closedBrokers(storage, settings),
   );
   const votersSharingMachine = quorum === null ? [] : votersSharingMachines(quorum, described.brokers);
+  const accepted = [...settings.values()]
+    .flatMap((values) => (values.get(acceptedRisksKey) ?? '').split(','))
+    .map((one) => one.trim());
+  const domains = new FailureDomains({ brokers: described.brokers, quorum, accepted });
+  for (const { name, targetReplicas, minInsyncReplicas } of partitions)
+    domains.addPartition(targetReplicas, minInsyncReplicas, name);
+  const failureRisks = domains.risks;
   const risk = quorumRisk(voters, new Set([...voters, ...described.brokers.map(({ nodeId }) => nodeId)]).size);
   const nearLimits = await findNearLimits(cluster, brokers).catch(() => null);
   const [stuckSchedules, overdueQueues] = await Promise.all([
@@ -162,7 +181,7 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
   return {
     healthy: described.isCurrent && findings.every(({ impact }) => impact === 'warning'),
     findings,
-    unknown,
+    unknown: [...unknown, ...(accepted.includes('machine') ? [] : unknownMachines(described.brokers))],
     clusterId: described.clusterId,
     controllerId,
     brokers,
@@ -185,11 +204,13 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
     voters,
     replicasSharingMachine,
     votersSharingMachine,
+    failureRisks,
     warnings: [
       ...(risk === null ? [] : [risk]),
       ...(described.brokers.length === 1 && [...settings.values()].some(reliesOnZooKeeper) ? [zooKeeperWarning] : []),
       ...volumeWarnings(settings),
-      ...sharedMachineWarnings(replicasSharingMachine, votersSharingMachine),
+      ...(accepted.includes('machine') ? [] : sharedMachineWarnings(replicasSharingMachine, votersSharingMachine)),
+      ...failureRisks.map(failureRiskText),
       ...(nearLimits ?? []).map(nearLimitWarning),
       ...overdueQueues.map(overdueQueueWarning),
       ...findings.filter(({ kind }) => kind === 'low_disk').map(findingText),
@@ -251,7 +272,7 @@ function isOn(value = ''): boolean {
 
 /** Reads the settings that the checks need. Returns none if the user is not authorized to describe configs. */
 function readSettings(cluster: Cluster): Promise<SettingsByBroker> {
-  const keys = [...permissiveSettings.keys(), ...discoveryKeys, balanceKeys.drain, 'jackdaw.volume.warning'];
+  const keys = [...permissiveSettings.keys(), ...discoveryKeys, balanceKeys.drain, acceptedRisksKey, 'jackdaw.volume.warning'];
   return settingsOfBrokers(cluster, keys).catch(() => new Map());
 }
 

@@ -15,6 +15,7 @@ import {
   sickBrokerRemedy,
   sickBrokerText,
   silentVoters,
+  votersByMachine,
   type Cluster,
   type DescribedBroker,
   type QuorumDescription,
@@ -35,7 +36,6 @@ import { hiddenTopicsError } from '../../hidden-topics.ts';
 import { CommandError, exitCodes, UsageError } from '../../failure.ts';
 import { duration, text } from '../../input/options.ts';
 import { parseInteger } from '../../input/quantities.ts';
-import { votersByMachine } from '../../machines.ts';
 import { addingReplicasOf, missingReplicas } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 import { brokersText } from '../../moves/obstacles.ts';
