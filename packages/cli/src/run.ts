@@ -112,6 +112,7 @@ function openContext({ args, hasGracefulShutdown, connect: connectSelected }: Se
       deadlineMs: timeoutMs,
       requestTimeoutMs: timeoutMs,
       connectTimeoutMs: Math.min(timeoutMs, 10_000),
+      connectAttemptDelayMs: Math.min(timeoutMs / 4, 500),
       ...(options.withCodecs === true ? { codecs: await loadCodecs() } : {}),
     };
     if (connectSelected !== undefined) return connectSelected(clientOptions, settings.properties);

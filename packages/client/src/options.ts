@@ -37,6 +37,11 @@ export interface ClientOptions {
   readonly adminBrokerId?: number;
   /** The timeout for establishing a TCP or TLS connection. Default 10 s. */
   readonly connectTimeoutMs?: number;
+  /**
+   * If a connection has not opened after this time, another attempt starts beside it. An address such as a Kubernetes service
+   * leads to several brokers, and may pick a dead one. By default there is a single attempt.
+   */
+  readonly connectAttemptDelayMs?: number;
   /** The timeout for one response. Default 30 s. */
   readonly requestTimeoutMs?: number;
   /** The total timeout for one call, including retries. Default 60 s. */
@@ -60,6 +65,7 @@ export interface ResolvedOptions {
   readonly clientId: string;
   readonly adminBrokerId: number | undefined;
   readonly connectTimeoutMs: number;
+  readonly connectAttemptDelayMs: number | undefined;
   readonly requestTimeoutMs: number;
   readonly deadlineMs: number;
   readonly retryBackoffMs: number;
@@ -77,6 +83,7 @@ export function resolveOptions(options: ClientOptions): ResolvedOptions {
     clientId: options.clientId ?? 'jackdaw',
     adminBrokerId: options.adminBrokerId,
     connectTimeoutMs: options.connectTimeoutMs ?? 10_000,
+    connectAttemptDelayMs: options.connectAttemptDelayMs,
     requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
     deadlineMs: options.deadlineMs ?? 60_000,
     retryBackoffMs: options.retryBackoffMs ?? 100,

@@ -31,6 +31,8 @@ export interface ConnectOptions {
   readonly tls: ConnectionOptions | undefined;
   /** Aborted when the connect timeout expires or the client closes. */
   readonly signal: AbortSignal;
+  /** Called when the host name has been resolved, or at once for an IP address. */
+  readonly onResolved?: () => void;
 }
 
 export interface ClientPlatform {

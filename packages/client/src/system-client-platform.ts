@@ -31,6 +31,8 @@ function connect(address: Address, options: ConnectOptions): Promise<Socket> {
     const socket = startConnecting(address, options);
     // An error may be emitted before the caller adds its listener, and an unhandled one would crash the process.
     socket.on('error', () => undefined);
+    if (isIP(address.host) !== 0) options.onResolved?.();
+    else socket.once('lookup', () => options.onResolved?.());
     const fail = (error: Error): void => {
       options.signal.removeEventListener('abort', onAbort);
       socket.destroy();
