@@ -67,6 +67,7 @@ step "faults: bad networks" 6 program $faults $once \
 step "faults: power cuts" 5 program $faults --only power-cut --cycles $(sized 3 1) --seed $TEST_SEED
 step "faults: sick disks" 4 program $faults --only disk-lags,controller-disk-hangs $once
 step "faults: disks and clocks" 5 program $faults --only disk-full,byte-flip,clock-jump $once
+turn 2/2 step "faults: small containers" 12 program dist/test/soak/small/main.js --minutes 1 --seed $TEST_SEED
 turn 1/4 step "faults: split clusters" 12 program $faults $once \
   --only isolate-controller,halves,one-way-out,clients-cut,stop-while-cut
 turn 1/4 step "faults: a ring of five brokers" 5 program $faults $once --only majority-ring --brokers 5

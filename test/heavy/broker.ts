@@ -18,7 +18,7 @@ import {
 } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { kafkaBrokerArguments, kafkaFormatArguments, kafkaProperties } from '../peer/kafka-node.ts';
-import { MemoryCgroup } from './memory-cgroup.ts';
+import { Container } from '../faults/container.ts';
 import { runProcess } from './processes.ts';
 
 export const sides = ['jackdaw', 'kafka'] as const;
@@ -52,7 +52,7 @@ export class HeavyBroker {
   /** Describes how the broker's memory is limited. */
   readonly memoryLimit: string;
   readonly #options: BrokerOptions;
-  readonly #cgroup: MemoryCgroup | undefined;
+  readonly #cgroup: Container | undefined;
   readonly #connections = new Set<Connection>();
   #process: TestProcess | undefined;
 
@@ -64,7 +64,7 @@ export class HeavyBroker {
     this.memoryLimit = 'a heap of 1 GB';
     if (side === 'kafka') return;
     try {
-      this.#cgroup = new MemoryCgroup(memoryBytes);
+      this.#cgroup = new Container({ memoryBytes });
       this.memoryLimit = `1 GiB in a cgroup (v${this.#cgroup.version})`;
     } catch (error) {
       this.memoryLimit = `1 GiB by ulimit -d, because no cgroup could be created (${String(error)})`;

@@ -64,6 +64,12 @@ export class FaultInjector {
     };
   }
 
+  /** Restarts one broker at once, and returns the time until it is ready. */
+  async restart(nodeId: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<number> {
+    await (signal === 'SIGTERM' ? terminate(this.#brokers, nodeId) : this.#brokers.cluster.kill(nodeId));
+    return this.#start(nodeId);
+  }
+
   async waitUntilSettled(): Promise<void> {
     // This comes first, because `waitForIsrFull` would readmit a sidelined broker as an operator does.
     const isReadmitted = async (): Promise<boolean> => (await this.#sidelinedIds()).length === 0;
