@@ -53,9 +53,10 @@ async function appends(records: number): Promise<Micro> {
 }
 
 async function openLog(directory: string): Promise<PartitionLog> {
+  const clock = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };
   return await PartitionLog.open({
     fs: new NodeFs(),
-    clock: { monotonicMs: () => performance.now(), wallMs: () => Date.now() },
+    clock,
     name: 'orders-0',
     directory,
     topicId: 'AAAAAAAAAAAAAAAAAAAAAA',
@@ -65,7 +66,7 @@ async function openLog(directory: string): Promise<PartitionLog> {
     hadCleanShutdown: true,
     maxProducerIdExpirationMs: () => 86_400_000,
     flusher: new LogFlusher<PartitionLog>({ onDurable: () => {}, defer: setImmediate }),
-    tailCache: new TailCacheBudget({ maxTotalBytes: tailBytes, maxBytesPerLog: tailBytes }),
+    tailCache: new TailCacheBudget({ maxTotalBytes: tailBytes, maxBytesPerLog: tailBytes }, clock),
     openSegments: new OpenSegments(),
   });
 }

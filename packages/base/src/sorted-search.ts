@@ -3,10 +3,11 @@
  */
 
 /**
- * Returns the index of the last element whose key is at most `target`, or -1 if there is none. `items` must be sorted by `key`.
+ * Returns the index of the last element whose key is at most `target`, or `start - 1` if there is none. The elements from index
+ * `start` on must be sorted by `key`, and the others are ignored.
  */
-export function floorIndex<T>(items: readonly T[], target: number, key: (item: T) => number): number {
-  let low = 0;
+export function floorIndex<T>(items: readonly T[], target: number, key: (item: T) => number, start = 0): number {
+  let low = start;
   let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -46,6 +46,18 @@ test('a pool gets its memory back when another releases it, and a configured poo
   assert.equal(groups.capacity, limits.valueOf('coordinatorState'));
 });
 
+test('pools cannot borrow the memory that a cache holds', () => {
+  const limits = limitsOf(1_024);
+  const reportHeld = limits.addCache();
+  const groups = limits.ledgerOf('coordinatorState');
+  limits.ledgerOf('requestMemory').set('alice', limits.totalBytes / 2);
+  const capacity = groups.capacity;
+  reportHeld(200 * mebibyte);
+  assert.ok(groups.capacity < capacity);
+  reportHeld(0);
+  assert.equal(groups.capacity, capacity);
+});
+
 test('a ceiling reports the largest amount of the last ten minutes', () => {
   const clock = new ManualClock();
   const limits = limitsOf(1_024, new Map([['jackdaw.max.batch.bytes', 2_000_000]]), clock);

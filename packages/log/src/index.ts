@@ -69,7 +69,7 @@ export { isSmallPart, ReadBuffers } from './reading/read-buffers.ts';
 export type { PartitionLogOptions } from './partition/partition-log-options.ts';
 export { appendReplicated } from './partition/replicated-append.ts';
 export { removeFile } from './system-files.ts';
-export { TailCacheBudget } from './reading/tail-cache.ts';
+export { TailCacheBudget, type TailCacheOptions } from './reading/tail-cache.ts';
 export { TopicIdMismatchError } from './manager/topic-id-mismatch.ts';
 export type { Verification, VerificationAttempt } from './producers/verification.ts';
 export type { Gap } from './files/gap-markers.ts';

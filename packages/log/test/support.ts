@@ -79,7 +79,7 @@ export async function openTestLog(fs: Fs, options: TestLogOptions = {}): Promise
     hadCleanShutdown: true,
     maxProducerIdExpirationMs: () => 86_400_000,
     flusher,
-    tailCache: new TailCacheBudget({ maxTotalBytes: tailBytes, maxBytesPerLog: tailBytes }),
+    tailCache: new TailCacheBudget({ maxTotalBytes: tailBytes, maxBytesPerLog: tailBytes }, clock),
     openSegments: new OpenSegments(),
     onFailure: (error) => failures.push(error),
     ...rest,

@@ -242,9 +242,10 @@ async function follow(input: Uint8Array): Promise<Outcome> {
 }
 
 async function openLog(fs: MemoryFs): Promise<PartitionLog> {
+  const clock = new ManualClock(0, nowMs);
   return await PartitionLog.open({
     fs,
-    clock: new ManualClock(0, nowMs),
+    clock,
     name: 'orders-0',
     directory: '/data/orders-0',
     topicId,
@@ -254,7 +255,7 @@ async function openLog(fs: MemoryFs): Promise<PartitionLog> {
     hadCleanShutdown: true,
     maxProducerIdExpirationMs: () => 86_400_000,
     flusher: new LogFlusher<PartitionLog>({ onDurable: () => undefined, defer: queueMicrotask }),
-    tailCache: new TailCacheBudget({ maxTotalBytes: 65_536, maxBytesPerLog: 65_536 }),
+    tailCache: new TailCacheBudget({ maxTotalBytes: 65_536, maxBytesPerLog: 65_536 }, clock),
     openSegments: new OpenSegments(),
   });
 }

@@ -57,6 +57,7 @@ export class Limits {
   /** The memory that all pools share. */
   readonly totalBytes: number;
   readonly #options: LimitsOptions;
+  readonly #total: MemoryTotal;
   readonly #states = new Map<AdjustableName, State>();
 
   constructor(options: LimitsOptions) {
@@ -65,6 +66,7 @@ export class Limits {
     this.memoryForHeapBytes = Math.min(this.memoryBytes, 2 * (options.heapBytes ?? Infinity));
     const all = new MemoryTotal(this.memoryBytes * pooledShare);
     const heap = new MemoryTotal(Math.min(options.heapBytes ?? Infinity, this.memoryBytes) * pooledShare);
+    this.#total = all;
     this.totalBytes = all.bytes;
     for (const name of adjustableNames) {
       const row: PoolLimit | CeilingLimit = limitTable[name];
@@ -115,6 +117,12 @@ export class Limits {
       },
     });
     return state.ledger;
+  }
+
+  /** Adds a cache that bounds itself, and returns the function that reports its size. The pools cannot borrow what it holds. */
+  addCache(): (heldBytes: number) => void {
+    const member = this.#total.join(0);
+    return (heldBytes) => member.setUsed(heldBytes);
   }
 
   /**

@@ -43,6 +43,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
     volumes: environment.volumes,
     damage: environment.damage,
     producerMemory: environment.producerMemory,
+    limits: environment.limits,
     stalledMs: (directory) => environment.disks.stalledMs(directory),
     onDurable: (partitionLog) => void events.emit('durable', partitionLog),
     onCorrupt: (partitionLog) => void events.emit('corrupt', partitionLog),

@@ -12,6 +12,7 @@ import type { DamageListener } from '../files/damaged-file.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import type { PartitionLogOptions } from '../partition/partition-log-options.ts';
+import type { TailCacheOptions } from '../reading/tail-cache.ts';
 import type { OpenSegmentsLimits } from '../segment/open-segments.ts';
 
 export interface PartitionKey {
@@ -38,7 +39,7 @@ export interface LogManagerOptions {
   maxProducerIdExpirationMs: () => number;
   /** By default the producer state is not counted. */
   producerMemory?: PartitionLogOptions['producerMemory'];
-  tailCache: { maxTotalBytes: number; maxBytesPerLog: number };
+  tailCache: TailCacheOptions;
   openSegments?: OpenSegmentsLimits;
   codecs?: Codecs;
   processes: Processes;

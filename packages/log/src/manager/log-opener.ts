@@ -35,7 +35,7 @@ export class LogOpener {
 
   constructor(options: LogManagerOptions, countSegments: () => number) {
     this.#options = options;
-    this.#tailCache = new TailCacheBudget(options.tailCache);
+    this.#tailCache = new TailCacheBudget(options.tailCache, options.clock);
     this.#openSegments = new OpenSegments(options.openSegments);
     this.#smallRolls = new SmallRolls(options.clock, countSegments);
   }

@@ -81,8 +81,9 @@ export function readMemory(log: ReadableLog, options: ReadOptions): ReadResult |
 
 function readTail(log: ReadableLog, options: ReadOptions): ReadResult | null {
   const { tail } = log;
-  let index = tail.indexOf(options.fetchOffset);
-  if (index < 0) return null;
+  const firstIndex = tail.indexOf(options.fetchOffset);
+  if (firstIndex < 0) return null;
+  let index = firstIndex;
   const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
   let nextOffset = options.fetchOffset;
@@ -104,7 +105,8 @@ function readTail(log: ReadableLog, options: ReadOptions): ReadResult | null {
     nextOffset = range.nextOffset;
     if (range.end < entry.bytes.length) break;
   }
-  return withAborted(log, options, { kind: 'data', chunks, sizeBytes, nextOffset, startPositionOffset });
+  const detached = tail.detach(firstIndex, chunks);
+  return withAborted(log, options, { kind: 'data', chunks: detached, sizeBytes, nextOffset, startPositionOffset });
 }
 
 /** Adds the aborted transactions. Must run in the same turn as the read, before a compaction can remove them from the index. */

@@ -15,9 +15,10 @@ import {
   type LogConfig,
   type LogDirectory,
   type PartitionLog,
+  type TailCacheOptions,
   type VolumeGuard,
 } from '@jackdaw/log';
-import { buggify, rethrowIfAssertion } from '@jackdaw/base';
+import { buggify, rethrowIfAssertion, scaledToMemory, type Limits } from '@jackdaw/base';
 import { effectiveTopicConfig } from '@jackdaw/metadata';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
@@ -39,6 +40,8 @@ export interface OpenLogsOptions {
   readonly damage?: RecentDamage;
   /** The pool that counts the state of producers. A restore has none. */
   readonly producerMemory?: ProducerMemory;
+  /** The limits whose memory the tail cache counts against. A restore has none. */
+  readonly limits?: Limits;
   /** The guard that the platform's file system belongs to. A restore has none. */
   readonly volumes?: VolumeGuard;
   /** See `DiskMonitor.stalledMs`. A restore does not monitor its disks. */
@@ -52,8 +55,8 @@ export interface OpenLogsOptions {
 
 /**
  * The limits of the in-memory cache of recent batches, which serves followers and tailing consumers. With twice the limit per
- * log, buffers survive two young-generation collections under load, so V8 promotes them and frees them late. In benchmark P1 that
- * raised memory use from 124 to 132 MB with no gain in speed.
+ * log, buffers survive two young-generation collections at full speed, so V8 promotes them and frees them late. In benchmark P1
+ * that raised memory use from 124 to 132 MB with no gain in speed.
  */
 const tailCache = { maxTotalBytes: 16 * 1024 * 1024, maxBytesPerLog: 512 * 1024 };
 
@@ -109,7 +112,7 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
       maxOpenSegments: idleSegmentLimit(options.platform.maxDescriptors),
       maxActiveIndexBytes: memoryLimitOf(options.platform) / 8,
     },
-    tailCache: buggify('broker: no tail cache') ? { maxTotalBytes: 0, maxBytesPerLog: 0 } : tailCache,
+    tailCache: tailCacheOf(options),
     codecs: nodeCodecs,
     processes,
     newUuid: () => uuidOf(random.bytes(uuidBytes)),
@@ -153,6 +156,14 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     const where = config.logDirs.join(',');
     throw new StorageError(error.kind, where, `${error.message}: log.dirs=${where}`, error);
   });
+}
+
+function tailCacheOf({ platform, limits }: OpenLogsOptions): TailCacheOptions {
+  if (buggify('broker: no tail cache')) return { maxTotalBytes: 0, maxBytesPerLog: 0 };
+  // A simulated run writes too little to reuse the blocks of a full-sized cache.
+  if (buggify('broker: tiny tail cache')) return { maxTotalBytes: 16 * 1024, maxBytesPerLog: 2 * 1024 };
+  const maxTotalBytes = scaledToMemory(tailCache.maxTotalBytes, memoryLimitOf(platform));
+  return { ...tailCache, maxTotalBytes, onHeld: limits?.addCache() };
 }
 
 /** Returns the log fields that name the partition to which a path belongs, if any. */
