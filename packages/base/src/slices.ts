@@ -17,8 +17,13 @@ import { buggify } from './probes.ts';
 import { TurnScheduler, type EventLoop } from './turn-scheduler.ts';
 import { resumeWork, settleWork } from './turns.ts';
 
+/** A write needs several turns of the event loop, and periodic work may take a slice of each. */
+const periodicSliceMs = 2;
+
 export interface SliceOptions {
   readonly isUrgent?: boolean;
+  /** True for work that recurs even on a quiet broker. Its slices are shorter, because they set the tail latency of writes. */
+  readonly isPeriodic?: boolean;
   readonly owner?: string | undefined;
 }
 
@@ -30,6 +35,7 @@ export class Slices {
   readonly #work: string;
   readonly #clock: Clock;
   readonly #turns: TurnScheduler;
+  readonly #maxSliceMs: number;
   #sliceStartMs: number;
   #endMs: number;
   #spentMs = 0;
@@ -38,14 +44,15 @@ export class Slices {
    * Starts the first slice immediately. That slice is shorter if other work has already run in this turn. `work` is the
    * task's name in stall reports.
    */
-  constructor(work: string, loop: EventLoop, { isUrgent = false, owner }: SliceOptions = {}) {
+  constructor(work: string, loop: EventLoop, { isUrgent = false, isPeriodic = false, owner }: SliceOptions = {}) {
     this.isUrgent = isUrgent;
     this.owner = owner;
     this.#work = work;
     this.#clock = loop.clock;
     this.#turns = TurnScheduler.of(loop);
+    this.#maxSliceMs = isPeriodic ? periodicSliceMs : Infinity;
     this.#sliceStartMs = loop.clock.monotonicMs();
-    this.#endMs = this.#turns.deadlineAt(this.#sliceStartMs);
+    this.#endMs = this.#deadlineMs();
   }
 
   /**
@@ -68,9 +75,13 @@ export class Slices {
     const run = (): void => {
       resumeWork(this.#work);
       this.#sliceStartMs = this.#clock.monotonicMs();
-      this.#endMs = this.#turns.deadlineAt(this.#sliceStartMs);
+      this.#endMs = this.#deadlineMs();
       begin();
     };
     this.#turns.enqueue(this.isUrgent ? 'urgent' : 'slice', { owner: this.owner ?? this, run });
   };
+
+  #deadlineMs(): number {
+    return Math.min(this.#turns.deadlineAt(this.#sliceStartMs), this.#sliceStartMs + this.#maxSliceMs);
+  }
 }

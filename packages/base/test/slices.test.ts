@@ -42,6 +42,25 @@ test('two long jobs take turns, with one slice of 8 ms in each turn of the event
   assert.deepEqual(turns, ['aaaa', 'aaaa', 'bbbb', 'aaaa', 'bbbb', 'bbbb']);
 });
 
+test('a periodic job takes 2 ms of each turn', async () => {
+  const loop = manualLoop();
+  let steps = 0;
+  const work = async (): Promise<void> => {
+    const slices = new Slices('checkpoint', loop, { isPeriodic: true });
+    for (let step = 0; step < 7; step++) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      loop.clock.advance(1);
+      steps++;
+    }
+  };
+  const totals: number[] = [];
+  const done = work();
+  do totals.push(steps);
+  while (await loop.turn());
+  await done;
+  assert.deepEqual([...new Set(totals)], [2, 4, 6, 7]);
+});
+
 test('tasks are served round-robin, and urgent tasks get every second turn', async () => {
   const loop = manualLoop();
   const started: string[] = [];

@@ -5,7 +5,7 @@
  * clients. Shutdown (F12): send the backlog → transfer leaderships → stop serving → checkpoint the logs and mark them clean →
  * stop the quorum.
  */
-import { setRepeating } from '@jackdaw/base';
+import { setRepeating, Slices } from '@jackdaw/base';
 import { installNodeRsCrc32c, missingDependencies } from '@jackdaw/codecs';
 import { someNames } from '@jackdaw/metadata';
 import { apis, encodeBody, ErrorCode } from '@jackdaw/protocol';
@@ -330,7 +330,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     const ready = isReady();
     if (!ready.isOk) return withoutTopics(ready);
     const survey = await parts.monitor.survey();
-    return settledReport({
+    const input = {
       survey,
       unreachedVoterIds: core.unreachedVoters.named.map(({ peer }) => peer),
       nodeId: config.nodeId,
@@ -338,9 +338,10 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
       image: core.metadata.image,
       voterIds: core.members.voterIds,
       replacedVoterIds: core.replacedVoterIds,
-      minIsrOf: (topicName) => services.topicConfigs.of(topicName).minInsyncReplicas,
+      minIsrOf: (topicName: string) => services.topicConfigs.of(topicName).minInsyncReplicas,
       unreachedBy: parts.membership.lifecycle.unreachedBy,
-    });
+    };
+    return settledReport(input, new Slices('GET /health/settled', platform, { isPeriodic: true }));
   };
   const settling = new ReadinessDelay(platform.clock, config.view.number('jackdaw.ready.settled.timeout.ms'));
   const encodedReport = (): Uint8Array =>

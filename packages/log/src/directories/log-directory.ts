@@ -92,9 +92,6 @@ const withoutCheckpoint = {
 
 type CheckpointName = keyof typeof withoutCheckpoint;
 
-/** A checkpoint with at least this many entries is serialized in a separate event-loop turn. */
-const longCheckpoint = 1_000;
-
 export class LogDirectory {
   readonly path: string;
   readonly directoryId: string;
@@ -207,12 +204,14 @@ export class LogDirectory {
       this.damagedCheckpoints.add(name);
       this.#options.onDamagedFile?.({ path, problem, consequence: withoutCheckpoint[name] });
     });
-    const writer = new CheckpointWriter(this.#options.fs, path, { ...found, offsets: new Map(found.offsets) }, (logName) => {
+    const topicIdOf = (logName: string): string | undefined => {
       const log = this.logs.get(logName) ?? this.copies.get(logName);
       // Omit the topic id while the log start offset may belong to an earlier topic with this name. With the id, the next startup
       // would trust that offset.
       return name === logStartOffsetFile && log?.hasUnconfirmedStart === true ? undefined : log?.topicId;
-    });
+    };
+    const stored = { ...found, offsets: new Map(found.offsets) };
+    const writer = new CheckpointWriter(this.#options.fs, path, stored, { topicIdOf, newSlices: () => this.#slices() });
     this.#checkpoints.set(name, { ...found, writer });
     return [found.offsets, writer];
   }
@@ -422,7 +421,7 @@ export class LogDirectory {
   }
 
   #slices(): Slices {
-    return new Slices('checkpoint', this.#options.loop);
+    return new Slices('checkpoint', this.#options.loop, { isPeriodic: true });
   }
 
   /** Collects an offset per log, skipping nulls. Time-sliced, because a directory may have ten thousand logs. */
@@ -436,8 +435,6 @@ export class LogDirectory {
       const offset = offsetOf(log);
       if (offset !== null) offsets.set(log.name, offset);
     }
-    // Serializing a large checkpoint cannot be sliced, so start it in a new event-loop turn.
-    if (offsets.size >= longCheckpoint) await new Promise<void>(slices.next);
     return offsets;
   }
 

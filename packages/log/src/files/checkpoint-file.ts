@@ -21,6 +21,8 @@ const currentVersion = 0;
 /** The topic field of the checksum entry. It is not a legal topic name. */
 const checksumName = '#crc32c';
 const topicIdPrefix = '#topic-id:';
+/** The number of entries that are processed between two checks of a time slice. */
+export const entriesPerStep = 128;
 
 /** Replaces the file's content durably, off the event loop. */
 export async function replaceFile(fs: Fs, path: string, content: Uint8Array): Promise<void> {
@@ -127,27 +129,52 @@ function hasValidChecksum(entries: readonly (readonly string[])[]): boolean {
   const [name, , offset] = entries.at(-1) ?? [];
   if (name !== checksumName && !/^-\d{10}$/.test(offset ?? '')) return true;
   const lines = entries.map((fields) => fields.join(' '));
-  return lines.at(-1) === checksumLine(lines.slice(0, -1));
+  return lines.at(-1) === checksumLine(crc32c(utf8Encode(lines.slice(0, -1).join('\n'))));
 }
 
-function checksumLine(lines: readonly string[]): string {
+function checksumLine(checksum: number): string {
   // The checksum is stored as a negative offset, so that older releases skip it. Add one so that it is never −0, which they would
   // read as a valid offset.
-  return `${checksumName} 0 -${String(crc32c(utf8Encode(lines.join('\n'))) + 1).padStart(10, '0')}`;
+  return `${checksumName} 0 -${String(checksum + 1).padStart(10, '0')}`;
 }
 
 export function encodeOffsetCheckpoint(offsets: OffsetCheckpoint, topicIds: CheckpointTopicIds = new Map()): Uint8Array {
+  const steps = encodeOffsetCheckpointInSteps(offsets, topicIds);
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+/** Like `encodeOffsetCheckpoint`, but yields after every `entriesPerStep` entries. */
+export function* encodeOffsetCheckpointInSteps(
+  offsets: OffsetCheckpoint,
+  topicIds: CheckpointTopicIds,
+): Generator<void, Uint8Array> {
   // Entries without a topic id must come first, because a `#topic-id` entry applies to the entries that follow it.
   const byTopicId = new Map<string, string[]>([['', []]]);
+  let count = 0;
   for (const [name, offset] of offsets) {
+    if (++count % entriesPerStep === 0) yield;
     const dash = name.lastIndexOf('-');
     const topicId = topicIds.get(name) ?? '';
-    const group = byTopicId.get(topicId) ?? [];
+    const group = byTopicId.get(topicId) ?? [`${topicIdPrefix}${topicId} 0 -1`];
     group.push(`${name.slice(0, dash)} ${name.slice(dash + 1)} ${offset}`);
     byTopicId.set(topicId, group);
   }
-  const lines = [...byTopicId].flatMap(([topicId, group]) =>
-    topicId === '' ? group : [`${topicIdPrefix}${topicId} 0 -1`, ...group],
-  );
-  return encodeCheckpoint([...lines, checksumLine(lines)]);
+  const lines: string[] = [];
+  for (const group of byTopicId.values()) {
+    for (const line of group) if (lines.push(line) % entriesPerStep === 0) yield;
+  }
+  const chunks = [utf8Encode(`${currentVersion}\n${lines.length + 1}\n`)];
+  let checksum = 0;
+  for (let start = 0; start < lines.length; start += entriesPerStep) {
+    if (start > 0) yield;
+    const chunk = utf8Encode(`${lines.slice(start, start + entriesPerStep).join('\n')}\n`);
+    // The checksum does not cover the last entry's line break.
+    const isLast = start + entriesPerStep >= lines.length;
+    checksum = crc32c(chunk, 0, isLast ? chunk.length - 1 : chunk.length, checksum);
+    chunks.push(chunk);
+  }
+  return Buffer.concat([...chunks, utf8Encode(`${checksumLine(checksum)}\n`)]);
 }

@@ -9,10 +9,12 @@
  * removed before the new log is used (`forget`).
  */
 
-import type { Offset } from '@jackdaw/base';
+import type { Offset, Slices } from '@jackdaw/base';
 import { dirname } from 'node:path';
 import {
   encodeOffsetCheckpoint,
+  encodeOffsetCheckpointInSteps,
+  entriesPerStep,
   replaceFileNow,
   type CheckpointTopicIds,
   type OffsetCheckpoint,
@@ -23,6 +25,15 @@ import { writeFully, type Fs } from '../disk/fs.ts';
 /** Produces the content to write. Called again if a synchronous write happens before the content is in place. */
 type Content = () => OffsetCheckpoint | Promise<OffsetCheckpoint>;
 
+type TopicIdOf = (name: string) => string | undefined;
+
+export interface CheckpointWriterOptions {
+  /** Returns the topic id of the log that currently has the given name. */
+  readonly topicIdOf?: TopicIdOf;
+  /** Starts the time slices in which an asynchronous write compares and encodes its content. By default it does not yield. */
+  readonly newSlices?: () => Slices;
+}
+
 export class CheckpointWriter {
   readonly #fs: Fs;
   readonly #path: string;
@@ -32,19 +43,23 @@ export class CheckpointWriter {
   /** The entries in the file, or those that it will have once the current write completes. */
   #entries: ReadonlyMap<string, Offset>;
   #topicIds: CheckpointTopicIds;
-  readonly #topicIdOf: (name: string) => string | undefined;
+  readonly #topicIdOf: TopicIdOf;
+  readonly #newSlices: CheckpointWriterOptions['newSlices'];
   #previous: Promise<void> = Promise.resolve();
 
-  /**
-   * `found` is the content that was read from the file at startup. `topicIdOf` returns the topic id of the log that currently has
-   * the given name.
-   */
-  constructor(fs: Fs, path: string, found: StoredOffsets, topicIdOf: (name: string) => string | undefined = () => undefined) {
+  /** `found` is the content that was read from the file at startup. */
+  constructor(
+    fs: Fs,
+    path: string,
+    found: StoredOffsets,
+    { topicIdOf = () => undefined, newSlices }: CheckpointWriterOptions = {},
+  ) {
     this.#fs = fs;
     this.#path = path;
     this.#entries = found.offsets;
     this.#topicIds = found.topicIds;
     this.#topicIdOf = topicIdOf;
+    this.#newSlices = newSlices;
   }
 
   /** Queues a write. `content` is evaluated when the write starts, and writes run one at a time. */
@@ -52,7 +67,7 @@ export class CheckpointWriter {
     return this.#enqueue(content, this.#topicIdOf);
   }
 
-  #enqueue(content: Content, topicIdOf: (name: string) => string | undefined): Promise<void> {
+  #enqueue(content: Content, topicIdOf: TopicIdOf): Promise<void> {
     const next = this.#previous.catch(() => {}).then(() => this.#replace(content, topicIdOf));
     this.#previous = next;
     return next;
@@ -66,10 +81,11 @@ export class CheckpointWriter {
   /** Synchronously updates one entry. The other entries keep their last written values, which are still safe. */
   writeOneNow(name: string, offset: Offset): void {
     const content = new Map(this.#entries).set(name, offset);
-    this.#writeNow(
-      content,
-      topicIdsOf(content, (other) => (other === name ? this.#topicIdOf(name) : this.#topicIds.get(other))),
-    );
+    const topicIds = new Map(this.#topicIds);
+    const topicId = this.#topicIdOf(name);
+    if (topicId === undefined) topicIds.delete(name);
+    else topicIds.set(name, topicId);
+    this.#writeNow(content, topicIds);
   }
 
   /** Synchronously lowers one entry to `limit` if it is higher. Any write in progress restarts. */
@@ -96,15 +112,19 @@ export class CheckpointWriter {
     await this.#enqueue(others, (other) => this.#topicIds.get(other));
   }
 
-  async #replace(content: Content, topicIdOf: (name: string) => string | undefined): Promise<void> {
+  async #replace(content: Content, topicIdOf: TopicIdOf): Promise<void> {
     const temporary = `${this.#path}.tmp`;
     for (;;) {
       const generation = this.#generation;
       const made = content();
       const entries = made instanceof Promise ? await made : made;
-      const topicIds = topicIdsOf(entries, topicIdOf);
-      if (this.#isOnDisk && areEqual(this.#entries, entries) && areEqual(this.#topicIds, topicIds)) return;
-      const bytes = encodeOffsetCheckpoint(entries, topicIds);
+      const slices = this.#newSlices?.();
+      const steps = this.#encodeIfChanged(entries, topicIdOf);
+      let step = steps.next();
+      for (; step.done !== true; step = steps.next()) if (slices?.isOver === true) await new Promise<void>(slices.next);
+      if (generation !== this.#generation) continue;
+      if (step.value === null) return;
+      const { bytes, topicIds } = step.value;
       const file = this.#fs.open(temporary, 'write');
       try {
         this.#fs.truncate(file, 0);
@@ -123,19 +143,21 @@ export class CheckpointWriter {
       return;
     }
   }
-}
 
-function topicIdsOf(entries: OffsetCheckpoint, topicIdOf: (name: string) => string | undefined): CheckpointTopicIds {
-  const topicIds = new Map<string, string>();
-  for (const name of entries.keys()) {
-    const topicId = topicIdOf(name);
-    if (topicId !== undefined) topicIds.set(name, topicId);
+  /** Returns null if the file already has this content. The result is stale if a synchronous write happens between the steps. */
+  *#encodeIfChanged(
+    entries: OffsetCheckpoint,
+    topicIdOf: TopicIdOf,
+  ): Generator<void, { readonly bytes: Uint8Array; readonly topicIds: CheckpointTopicIds } | null> {
+    const topicIds = new Map<string, string>();
+    let isUnchanged = this.#isOnDisk && entries.size === this.#entries.size;
+    let count = 0;
+    for (const [name, offset] of entries) {
+      if (++count % entriesPerStep === 0) yield;
+      const topicId = topicIdOf(name);
+      if (topicId !== undefined) topicIds.set(name, topicId);
+      isUnchanged &&= this.#entries.get(name) === offset && this.#topicIds.get(name) === topicId;
+    }
+    return isUnchanged ? null : { bytes: yield* encodeOffsetCheckpointInSteps(entries, topicIds), topicIds };
   }
-  return topicIds;
-}
-
-function areEqual<T>(one: ReadonlyMap<string, T>, other: ReadonlyMap<string, T>): boolean {
-  if (one.size !== other.size) return false;
-  for (const [name, value] of one) if (other.get(name) !== value) return false;
-  return true;
 }

@@ -85,7 +85,7 @@ async function runQuickPass(run: CompactionRound, slowLogs: Set<PartitionLog>): 
 
 async function dueLogs(run: CompactionRound): Promise<PartitionLog[]> {
   const due: { readonly log: PartitionLog; readonly dirtyRatio: number }[] = [];
-  const slices = new Slices('compaction', run.loop);
+  const slices = new Slices('compaction', run.loop, { isPeriodic: true });
   const nowMs = run.nowMs();
   for (const log of run.logs()) {
     if (slices.isOver) await new Promise<void>(slices.next);

@@ -295,11 +295,17 @@ export class LogManager {
 
   /** Removes the segments and logs that were marked as deleted at least `file.delete.delay.ms` ago. */
   async removeDueFiles(nowMs: number, directories = this.#directories): Promise<void> {
-    const slices = new Slices('removal of deleted files', this.#loop);
+    const slices = new Slices('removal of deleted files', this.#loop, { isPeriodic: true });
     const logs = [...this.logs()];
-    const isFull = logs.reduce((sum, log) => sum + log.upkeep.pendingRemovals, 0) > maxPendingRemovals;
-    for (const log of [...this.logs(directories)].filter(({ upkeep }) => upkeep.pendingRemovals > 0)) {
+    let pendingRemovals = 0;
+    for (const log of logs) {
       if (slices.isOver) await new Promise<void>(slices.next);
+      pendingRemovals += log.upkeep.pendingRemovals;
+    }
+    const isFull = pendingRemovals > maxPendingRemovals;
+    for (const log of pendingRemovals === 0 ? [] : [...this.logs(directories)]) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      if (log.upkeep.pendingRemovals === 0) continue;
       const isEarly = isFull && log.upkeep.pendingRemovals > maxPendingRemovals / logs.length;
       try {
         if (!log.isOffline) await log.upkeep.removeDueFiles(isEarly ? Number.POSITIVE_INFINITY : nowMs);
@@ -326,7 +332,7 @@ export class LogManager {
 
   /** Flushes the page-cache-mode logs whose `flush.ms` has elapsed. */
   async runFlush(monotonicMs: number): Promise<void> {
-    const slices = new Slices('flush', this.#loop);
+    const slices = new Slices('flush', this.#loop, { isPeriodic: true });
     for (const log of [...this.logs()]) {
       if (slices.isOver) await new Promise<void>(slices.next);
       // The topic may have been deleted since this loop started.

@@ -1,6 +1,7 @@
 /** Tests that the checkpoint writer skips unchanged content, and orders synchronous and asynchronous writes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ManualClock, Slices } from '@jackdaw/base';
 import { CheckpointWriter } from '../../src/files/checkpoint-writer.ts';
 import { readOffsetCheckpoint } from '../../src/files/checkpoint-file.ts';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
@@ -94,4 +95,50 @@ test('writeOneNow changes one entry and keeps the others', async () => {
   await writer.write(() => new Map(Array.from({ length: 3 }, (_none, i) => [`orders-${i}`, 5])));
   writer.writeOneNow('orders-1', 2);
   assert.deepEqual([...readOffsetCheckpoint(fs, path).offsets.values()], [5, 2, 5]);
+});
+
+/** A writer of 5,000 entries on an event loop where each check of the clock 0.5 ms. */
+function newSlicedWriter(onTurn: (turn: number) => void = () => {}) {
+  const fs = new MemoryFs();
+  fs.makeDirectory('/data');
+  const time = new ManualClock();
+  const clock = { wallMs: () => time.wallMs(), monotonicMs: () => (time.advance(0.5), time.monotonicMs()) };
+  const loop = { clock, scheduler: { defer: (callback: () => void) => void setImmediate(callback) } };
+  const lookupsByTurn = [0];
+  const newSlices = (): Slices => {
+    const slices = new Slices('checkpoint', loop, { isPeriodic: true });
+    const { next } = slices;
+    const countedNext = (begin: () => void): void => {
+      onTurn(lookupsByTurn.push(0) - 1);
+      next(begin);
+    };
+    return Object.assign(slices, { next: countedNext });
+  };
+  const topicIdOf = (name: string): string => {
+    lookupsByTurn.push((lookupsByTurn.pop() ?? 0) + 1);
+    return `id-of-${name.split('-')[0]}`;
+  };
+  const writer = new CheckpointWriter(fs, path, { offsets: new Map(), topicIds: new Map() }, { topicIdOf, newSlices });
+  const content = new Map(Array.from({ length: 5_000 }, (_none, i) => [`t${i % 7}-${i}`, i + 1]));
+  return { fs, writer, content, lookupsByTurn };
+}
+
+test('a large checkpoint is compared and encoded in time slices', async () => {
+  const { fs, writer, content, lookupsByTurn } = newSlicedWriter();
+  await writer.write(() => content);
+  const { offsets, topicIds } = readOffsetCheckpoint(fs, path, assert.fail);
+  assert.deepEqual([offsets, topicIds.get('t3-4000')], [content, 'id-of-t3']);
+  assert.ok(Math.max(...lookupsByTurn) <= 512, `${Math.max(...lookupsByTurn)} entries were compared in one turn`);
+  assert.ok(lookupsByTurn.filter((lookups) => lookups === 0).length >= 20, 'the encoding takes many turns too');
+});
+
+test('a synchronous write between two slices is not overwritten', async () => {
+  for (const interruptedTurn of [2, 25]) {
+    let offset = 10;
+    const { fs, writer, content } = newSlicedWriter((turn) => {
+      if (turn === interruptedTurn) writer.writeOneNow('t0-0', (offset = 3));
+    });
+    await writer.write(() => new Map(content).set('t0-0', offset));
+    assert.deepEqual(readOffsetCheckpoint(fs, path, assert.fail).offsets, new Map(content).set('t0-0', 3));
+  }
 });

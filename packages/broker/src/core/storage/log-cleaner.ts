@@ -105,11 +105,11 @@ export class LogCleaner {
     const { broker } = this.#options;
     const { config, clock, logManager } = broker;
     const stats = new DirtyLogStats();
-    const slices = new Slices('compaction backlog', broker);
+    const slices = new Slices('compaction backlog', broker, { isPeriodic: true });
     let pendingBytes = 0;
     for (const log of [...logManager.logs()]) {
-      if (!log.config.isCompact || isInternalTopic(this.#topicOf(log))) continue;
       if (slices.isOver) await new Promise<void>(slices.next);
+      if (!log.config.isCompact || isInternalTopic(this.#topicOf(log))) continue;
       const backlog = log.upkeep.compactionBacklog(logManager.trustedWallMs(), this.#compactionLimitOf(log));
       if (this.#uncleanable.has(log)) {
         const { partitions = 0, bytes = 0 } = stats.uncleanable.get(dirname(log.directory)) ?? {};

@@ -94,7 +94,7 @@ export class LagService implements BrokerFeature {
     this.#isSampling = true;
     try {
       if (this.isSupported) await this.#measureAll();
-      const slices = new Slices('lag history', this.broker);
+      const slices = new Slices('lag history', this.broker, { isPeriodic: true });
       let total = this.isSupported ? noLag : unknownLag;
       this.#history.beginSample(this.broker.clock.wallMs());
       for (const group of this.#groups.values()) {

@@ -129,7 +129,7 @@ export class TierService implements BrokerFeature {
     const isLocalDue = isDue || this.#hasNewRetention;
     const needsCheck = isLocalDue || !store.isVerified || store.problem !== null;
     if (needsCheck && !(await store.check())) return;
-    const slices = new Slices('tiered storage', this.#broker);
+    const slices = new Slices('tiered storage', this.#broker, { isPeriodic: true });
     for (const client of this.#resources.takeRetries()) {
       if (slices.isOver) await new Promise<void>(slices.next);
       client.retry();

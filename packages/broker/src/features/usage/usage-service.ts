@@ -172,7 +172,7 @@ export class UsageService implements BrokerFeature {
   }
 
   async #maintain(): Promise<void> {
-    const slices = new Slices('topic usage', this.#broker);
+    const slices = new Slices('topic usage', this.#broker, { isPeriodic: true });
     const eviction = this.#table.evictIdle(this.#broker.clock.monotonicMs());
     while (eviction.next().done !== true) if (slices.isOver) await new Promise<void>(slices.next);
     await this.#sample(slices);

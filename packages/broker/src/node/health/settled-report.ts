@@ -7,7 +7,7 @@
  *
  * The endpoint needs no login, so the report names no topics.
  */
-import type { NodeId } from '@jackdaw/base';
+import type { NodeId, Slices } from '@jackdaw/base';
 import { assessHealth, countPartition, noPartitionProblems, type FindingKind, type HealthSurvey } from '@jackdaw/client';
 import { effectiveMinIsr, hasVoterToSpare, restartVerdict, votersThatSpareOne, type MetadataImage } from '@jackdaw/metadata';
 import type { HealthReport } from '../../web/observability/admin-server.ts';
@@ -30,12 +30,14 @@ export interface SettledInput {
 /** The findings that can explain why a restart must wait. All others are only warnings: a restart may be their cure. */
 const causeKinds: ReadonlySet<FindingKind> = new Set(['sick_broker', 'unreachable', 'stale_metadata', 'voter_down']);
 
-export function settledReport(input: SettledInput): HealthReport {
+const partitionsPerClockCheck = 128;
+
+export async function settledReport(input: SettledInput, slices: Slices): Promise<HealthReport> {
   const { ready, image, nodeId, survey } = input;
   if (!ready.isOk) return withoutTopics(ready);
   const faulty = survey.sickBrokers.filter(({ reason }) => reason !== 'operator').map(({ brokerId }) => brokerId);
   const sick = new Set([...faulty, ...survey.silentNodes, ...survey.staleNodes]);
-  const { behind, atRisk, interrupted, ...partitions } = classifyPartitions(input, sick);
+  const { behind, atRisk, interrupted, ...partitions } = await classifyPartitions(input, sick, slices);
   // An operator's verdict survives restarts, so waiting for this broker to join the ISRs would never end.
   const isKeptOut = image.brokers.get(nodeId)?.sideline?.reason === 'operator';
   const reasons = [
@@ -66,13 +68,19 @@ export function withoutTopics(ready: HealthReport): HealthReport {
 
 type PartitionCounts = Record<'behind' | 'atRisk' | 'interrupted' | 'offline' | 'underReplicated' | 'underMinIsr', number>;
 
-/** Classifies all partitions in one pass. It uses plain loops, because it runs every few seconds on up to tens of thousands. */
-function classifyPartitions({ image, nodeId, minIsrOf }: SettledInput, sick: ReadonlySet<NodeId>): PartitionCounts {
+/** Classifies all partitions in one time-sliced pass, because it runs every few seconds on up to tens of thousands. */
+async function classifyPartitions(
+  { image, nodeId, minIsrOf }: SettledInput,
+  sick: ReadonlySet<NodeId>,
+  slices: Slices,
+): Promise<PartitionCounts> {
+  let count = 0;
   const found = { behind: 0, atRisk: 0, interrupted: 0, ...noPartitionProblems };
   const isAnother = (id: NodeId): boolean => id !== nodeId;
   for (const { name, partitions } of image.topicsById.values()) {
     const configured = minIsrOf(name);
     for (const registration of partitions.values()) {
+      if (++count % partitionsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
       const { replicas, addingReplicas, isr } = registration;
       const replicaCount = replicas.length - addingReplicas.length;
       const verdict = restartVerdict({ replicaCount, isr, minIsr: effectiveMinIsr(configured, registration) }, isAnother, sick);

@@ -82,7 +82,7 @@ export class StatsReporter {
     const disks = disksOf(broker, fs);
     const points = history.points.filter(({ at }) => at > this.#historyAt);
     this.#historyAt = points.at(-1)?.at ?? this.#historyAt;
-    const slices = new Slices('stats for a console', broker);
+    const slices = new Slices('stats for a console', broker, { isPeriodic: true });
     if (this.#reportCount++ % reportsPerSizeUpdate === 0) {
       let bytes = 0;
       for (const { size } of broker.replicas.partitions()) {

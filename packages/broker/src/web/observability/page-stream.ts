@@ -20,8 +20,8 @@ const pieceLength = 64 * 1024;
 
 /** Returns the first piece, which is empty for an empty text. Each part must be small, because it is generated synchronously. */
 export async function pageStream(parts: Iterator<PagePart, void>, work: string, loop: EventLoop): Promise<PagePiece> {
+  const slices = new Slices(work, loop, { isPeriodic: true });
   const read = async (): Promise<PagePiece | null> => {
-    const slices = new Slices(work, loop);
     const texts: string[] = [];
     let length = 0;
     while (length < pieceLength) {
