@@ -63,7 +63,8 @@ export async function busyCores(overMs: number): Promise<number> {
   return ((busySeconds() - before) * 1000) / (performance.now() - began);
 }
 
-function busySeconds(): number {
+/** Returns the CPU time that the whole machine has used so far. */
+export function busySeconds(): number {
   const line = readFileSync('/proc/stat', 'utf8').split('\n', 1)[0] ?? '';
   const [user = 0, nice = 0, system = 0, , , interrupt = 0, softInterrupt = 0, stolen = 0] = line
     .split(/\s+/)

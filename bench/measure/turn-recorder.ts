@@ -6,7 +6,7 @@
  * interval long.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { performance, PerformanceObserver } from 'node:perf_hooks';
+import { constants, performance, PerformanceObserver } from 'node:perf_hooks';
 
 export interface TurnReport {
   /** How late the sampling timer fired, in milliseconds. */
@@ -19,6 +19,7 @@ export interface TurnReport {
   readonly longest: readonly LongTurn[];
   /** The total duration of all garbage collections. */
   readonly garbageMs: number;
+  readonly fullCollections: number;
 }
 
 interface Sample {
@@ -37,6 +38,7 @@ export interface LongTurn {
 interface Collection {
   readonly startMs: number;
   readonly durationMs: number;
+  readonly isFull: boolean;
 }
 
 /** How long to wait for the last GC events, which Node reports with a short delay. */
@@ -61,8 +63,10 @@ export class TurnRecorder {
   constructor(everyMs: number) {
     this.#everyMs = everyMs;
     this.#observer = new PerformanceObserver((list) => {
-      for (const { startTime, duration } of list.getEntries()) {
-        this.#collections.push({ startMs: startTime, durationMs: duration });
+      for (const entry of list.getEntries()) {
+        const { kind } = (entry as { detail?: { kind?: number } }).detail ?? {};
+        const isFull = kind === constants.NODE_PERFORMANCE_GC_MAJOR;
+        this.#collections.push({ startMs: entry.startTime, durationMs: entry.duration, isFull });
       }
     });
     this.#observer.observe({ entryTypes: ['gc'] });
@@ -87,6 +91,7 @@ export class TurnRecorder {
       longestGarbageMs: turns.reduce((most, { garbageMs }) => Math.max(most, garbageMs), 0),
       longest: turns.toSorted((a, b) => b.computingMs - a.computingMs).slice(0, maxLongest),
       garbageMs: this.#collections.reduce((sum, { durationMs }) => sum + durationMs, 0),
+      fullCollections: this.#collections.filter(({ isFull }) => isFull).length,
     };
   }
 

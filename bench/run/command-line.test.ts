@@ -57,6 +57,17 @@ test('a peer can be this checkout or another one, with broker settings that over
   assert.throws(() => peerOf('kafka:a=1'), /there is no peer/);
 });
 
+test('tail measures all of P26 beside its peers, and repeats seven shapes', () => {
+  const request = readCommandLine(['tail', '--peer', 'kafka', '--peer', '/releases/0.7.0']);
+  assert.deepEqual(
+    request.sides.map(({ id }) => id),
+    ['jackdaw', 'kafka', 'release'],
+  );
+  assert.deepEqual(names('tail'), names('P26'));
+  assert.equal(request.works.filter(({ maxRounds }) => maxRounds === undefined).length, 7);
+  assert.throws(() => readCommandLine(['tail', 'P1']), /tail cannot be combined/);
+});
+
 test('headline compares default Jackdaw with Kafka after the full warm-up', () => {
   const request = readCommandLine(['headline']);
   assert.deepEqual(

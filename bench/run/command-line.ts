@@ -9,6 +9,7 @@ import { kafka, kafkaFsync } from '../cluster/kafka.ts';
 import type { Side } from '../cluster/side.ts';
 import { headlineWorks } from '../rows/headline.ts';
 import { rowIds, works, worksFor } from '../rows/table.ts';
+import { tailWorks } from '../rows/tail.ts';
 import { BenchError } from './bench-error.ts';
 import { fixedWarmUp, fullWarmUp, shortWarmUp, type WarmUpPlan } from './warm-up.ts';
 import { isMeasuredOn, type Workload } from './workload.ts';
@@ -18,6 +19,7 @@ export const usage = `Jackdaw beside Apache Kafka, on this machine, by the same 
   npm run bench -- P1 P2 --peer kafka --rounds 3
   npm run bench -- headline              the tables of docs/reference/performance.md, beside Kafka; about 40 minutes
   npm run bench -- headline --from FILE  the same tables from the JSON of an earlier run, even an interrupted one
+  npm run bench -- tail                  P26 beside Kafka: seven shapes in every round, the others once; about 100 minutes
   npm run bench -- micro                 hot functions, each against its limit
   npm run bench -- --quick               micro and P1 short, beside the last record of this class of machine; for CI
   npm run bench -- --list                the rows
@@ -43,6 +45,12 @@ ROW…             P1 to P26, load (latency against load), cores (one and two br
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const outputDirectory = join(root, 'tmp', 'bench');
 
+/** The named selections of workloads. By default, each compares Jackdaw as it ships with Kafka. */
+const presets = new Map([
+  ['headline', headlineWorks],
+  ['tail', tailWorks],
+]);
+
 export interface Request {
   readonly mode: 'run' | 'headline' | 'quick' | 'list' | 'report' | 'help';
   /** The saved run that `headline` reports instead of measuring. */
@@ -65,15 +73,17 @@ export function readCommandLine(argv: readonly string[]): Request {
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-').slice(0, 19);
   const isReport = positionals.length === 1 && positionals[0] === 'report';
   const isHeadline = positionals.includes('headline');
-  if (isHeadline && positionals.length > 1) throw new BenchError('headline cannot be combined with other rows');
+  const preset = positionals.find((name) => presets.has(name));
+  if (preset !== undefined && positionals.length > 1) throw new BenchError(`${preset} cannot be combined with other rows`);
   if (!isHeadline && values.from !== undefined) throw new BenchError('--from needs headline');
-  const selectors = isReport || isHeadline ? [] : positionals;
+  const selectors = isReport || preset !== undefined ? [] : positionals;
   const hasMicro = selectors.includes('micro');
   const chosen = new Set(selectors.filter((arg) => arg !== 'micro').flatMap(worksOf));
   const isAll = positionals.length === 0;
-  const sides = isHeadline
-    ? sidesOf(values.sides ?? jackdaw.id, values.peer ?? [kafka.id])
-    : sidesOf(values.sides ?? 'jackdaw,page-cache', values.peer ?? []);
+  const sides =
+    preset !== undefined
+      ? sidesOf(values.sides ?? jackdaw.id, values.peer ?? [kafka.id])
+      : sidesOf(values.sides ?? 'jackdaw,page-cache', values.peer ?? []);
   for (const work of chosen) expectSideOf(work, sides);
   return {
     mode: values.help
@@ -88,7 +98,7 @@ export function readCommandLine(argv: readonly string[]): Request {
               ? 'quick'
               : 'run',
     from: values.from,
-    works: isHeadline ? headlineWorks : isAll ? works : works.filter((work) => chosen.has(work)),
+    works: presets.get(preset ?? '') ?? (isAll ? works : works.filter((work) => chosen.has(work))),
     hasMicro: isAll || hasMicro,
     sides,
     rounds: positive('rounds', values.rounds),

@@ -75,8 +75,8 @@ export function contextOf({ scale, profileDirectory }: TurnSettings, parts: Cont
     shared,
     own,
     release: parts.release ?? ((cluster) => cluster.close()),
-    measured: (cluster, name, work) => {
-      if (profileDirectory === undefined) return measured(cluster, {}, work);
+    measured: (cluster, name, work, options = {}) => {
+      if (profileDirectory === undefined) return measured(cluster, options, work);
       mkdirSync(profileDirectory, { recursive: true });
       return measured(cluster, { profile: { directory: profileDirectory, name } }, work);
     },

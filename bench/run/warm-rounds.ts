@@ -38,7 +38,7 @@ export async function runWarmRounds(options: WarmRoundsOptions): Promise<void> {
     for (const side of sides) if (works.some((work) => isMeasuredOn(work, side))) await clusters.of(side);
     for (let round = 1; round <= rounds; round++) {
       await options.beforeRound();
-      for (const work of works) {
+      for (const work of works.filter(({ maxRounds = rounds }) => round <= maxRounds)) {
         for (const side of inTurnOrder(sides, round).filter((side) => isMeasuredOn(work, side))) {
           progress.head(`round ${round} of ${rounds}, ${work.name}: ${side.title}`);
           await runOne(options, clusters, { side, work, round });
@@ -108,8 +108,6 @@ class WarmClusters {
       ...shape,
       settings: [...promptDeletion, ...(shape.settings ?? [])],
       isProfiled: profileDirectory !== undefined,
-      // A custom cluster's rows do not report event-loop delay, and the probe's timer would inflate a light load's CPU time.
-      hasProbe: custom === undefined || profileDirectory !== undefined,
     });
     this.#running.set(side.id, cluster);
     if (custom === undefined) onWarm(side.id, await warmUp(cluster, plan, (text) => progress.detail(text)));

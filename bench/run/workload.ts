@@ -4,7 +4,7 @@
  */
 import type { BenchCluster, ClusterShape } from '../cluster/bench-cluster.ts';
 import type { Side, SideId } from '../cluster/side.ts';
-import type { Usage } from '../measure/window.ts';
+import type { Usage, WindowOptions } from '../measure/window.ts';
 
 export type RowId =
   | 'P1'
@@ -76,6 +76,8 @@ export interface Workload {
   readonly warmCluster?: WarmCluster;
   /** Multiplies the run's scale for this workload. Defaults to 1. */
   readonly scale?: number;
+  /** Leaves a workload on a warm cluster out of the later rounds. */
+  readonly maxRounds?: number;
   /** Returns the reason why this machine cannot run the workload, if there is one. */
   readonly whyNot?: () => string | undefined;
   run(context: WorkloadContext): Promise<void>;
@@ -92,7 +94,12 @@ export interface WorkloadContext {
   /** Closes a dedicated cluster before the workload ends. */
   release(cluster: BenchCluster): Promise<void>;
   /** Runs `work` while measuring the brokers' resource usage, and takes profiles if they are enabled. */
-  measured<T>(cluster: BenchCluster, name: string, work: () => Promise<T>): Promise<{ result: T; usage: Usage }>;
+  measured<T>(
+    cluster: BenchCluster,
+    name: string,
+    work: () => Promise<T>,
+    options?: Pick<WindowOptions, 'sampleMs'>,
+  ): Promise<{ result: T; usage: Usage }>;
   /** Records a value of a metric. If a round records several values for one key, their median is reported. */
   record(key: string, value: number): void;
   readonly progress: (text: string) => void;

@@ -4,6 +4,7 @@
 //
 // shaped-load.ts describes the keys. Prints "measuring" after the warm-up, "measured" once all records are acknowledged, and
 // then one line of JSON. A record's latency starts when it is due, so it includes any time for which the producer was blocked.
+import java.lang.management.*;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.*;
@@ -47,15 +48,19 @@ public class ShapedLoad {
     threads.forEach(Thread::start);
     sleepUntil(measuredFromNs);
     System.out.println("measuring");
+    long pausedBeforeMs = pausedMs();
     for (Thread thread : threads) thread.join();
     producers.forEach(Producer::flush);
+    long clientPausedMs = pausedMs() - pausedBeforeMs;
     System.out.println("measured");
 
     long expected = sent.get() * number("groups");
     for (long deadline = System.nanoTime() + 60 * SECOND; read.get() < expected; Thread.sleep(50))
       if (System.nanoTime() > deadline) throw new TimeoutException(read + " of " + expected + " records were read");
-    System.out.printf(Locale.ROOT, "{\"ackP50\":%s,\"ackP99\":%s,\"readP99\":%s,\"commitP50\":%s,\"drain\":%s}%n", ms(acks, 50),
-        ms(acks, 99), ms(reads, 99), ms(commits, 50), drainNs.get() == 0 ? null : drainNs.get() / 1e9);
+    System.out.printf(Locale.ROOT,
+        "{\"ackP50\":%s,\"ackP99\":%s,\"ackP999\":%s,\"readP99\":%s,\"commitP50\":%s,\"drain\":%s,\"clientPaused\":%s}%n",
+        ms(acks, 50), ms(acks, 99), ms(acks, 99.9), ms(reads, 99), ms(commits, 50),
+        drainNs.get() == 0 ? null : drainNs.get() / 1e9, clientPausedMs);
     Runtime.getRuntime().halt(0);
   }
 
@@ -153,6 +158,11 @@ public class ShapedLoad {
       text.append("{\"order\":" + random.nextInt(1 << 30) + ",\"state\":\"shipped\",\"currency\":\"EUR\",\"amount\":"
           + random.nextInt(9999) + "},");
     return text.toString().getBytes();
+  }
+
+  /** The time that this JVM has spent in garbage collections. */
+  static long pausedMs() {
+    return ManagementFactory.getGarbageCollectorMXBeans().stream().mapToLong(GarbageCollectorMXBean::getCollectionTime).sum();
   }
 
   static int number(String key) {

@@ -11,6 +11,7 @@ export interface ToolRun {
   /** A class in Kafka's tools package, or the path of a Java source file to compile and run. */
   readonly className: string;
   readonly args: readonly string[];
+  /** These override the flags of Kafka's scripts. */
   readonly jvmFlags?: readonly string[];
   readonly timeoutMs: number;
   readonly onLine?: (line: string) => void;
@@ -23,7 +24,9 @@ const keptErrorCharacters = 800;
 export function runTool({ className, args, jvmFlags = [], timeoutMs, onLine }: ToolRun): Promise<string> {
   const javaArgs = javaArguments('tool', className.endsWith('.java') ? className : `${toolsPackage}.${className}`, args);
   return new Promise((resolve, reject) => {
-    const child = adopt(spawn('java', [...jvmFlags, ...javaArgs], { stdio: ['ignore', 'pipe', 'pipe'] }));
+    const child = adopt(
+      spawn('java', javaArgs.toSpliced(javaArgs.indexOf('-cp'), 0, ...jvmFlags), { stdio: ['ignore', 'pipe', 'pipe'] }),
+    );
     let isLate = false;
     const timer = setTimeout(() => {
       isLate = true;

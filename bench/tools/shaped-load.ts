@@ -1,9 +1,14 @@
 /** Runs ShapedLoad.java: a steady load from Kafka's Java producers and consumers. */
+import { totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { runTool } from './java-tool.ts';
 
 const source = fileURLToPath(new URL('../../../bench/tools/ShapedLoad.java', import.meta.url));
+
+/** The client's young generation is so large that its own pauses rarely fall into a measurement. */
+const heapMib = Math.floor(Math.min(8 * 1024, Math.min(totalmem(), process.constrainedMemory() || Infinity) / 3 / 2 ** 20));
+const heapFlags = [`-Xms${heapMib}M`, `-Xmx${heapMib}M`, `-Xmn${Math.floor((heapMib * 7) / 8)}M`, '-XX:SurvivorRatio=30'];
 
 export const defaultShape = {
   topics: 1,
@@ -59,7 +64,7 @@ export function startLoad(cluster: BenchCluster, topics: readonly string[], shap
     className: source,
     args: [cluster.bootstrap, topics.join(), ...Object.entries(options).map((option) => option.join('='))],
     // The client's optimizing compiler would compete with the broker for the whole of a short run.
-    jvmFlags: ['-XX:TieredStopAtLevel=1'],
+    jvmFlags: ['-XX:TieredStopAtLevel=1', ...heapFlags],
     timeoutMs: 600_000 + options.seconds * 1_000,
     onLine: (line) => onLine.get(line)?.(),
   });
