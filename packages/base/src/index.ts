@@ -43,3 +43,4 @@ export { javaStringHash, utf8Decode, utf8Encode } from './text.ts';
 export { parseTimestamp } from './timestamp.ts';
 export type { ValidationError } from './validation-error.ts';
 export { MinHeap } from './min-heap.ts';
+export { YoungMap, YoungSet } from './young-collections.ts';

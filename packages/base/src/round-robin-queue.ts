@@ -1,7 +1,9 @@
 /** A queue that serves its keys in turn, however many items each has queued. The items of one key keep their order. */
+import { YoungMap } from './young-collections.ts';
+
 export class RoundRobinQueue<K, T> {
   /** In the order in which the keys are served. No array is empty. */
-  readonly #byKey = new Map<K, T[]>();
+  readonly #byKey = new YoungMap<K, T[]>();
   #size = 0;
 
   get size(): number {

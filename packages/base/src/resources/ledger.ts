@@ -4,6 +4,7 @@
  * A ledger only counts. Three policies decide what happens when it is full: `FairBudget` revokes, `FairSemaphore` waits and
  * `Quota` rejects.
  */
+import { YoungMap } from '../young-collections.ts';
 
 /** The owner of what belongs to no user, or to an unknown one, such as state that was loaded from a log. */
 export const noOwner = '';
@@ -18,7 +19,7 @@ export interface Capacity {
 export class Ledger {
   readonly #capacity: Capacity;
   /** Only owners that currently hold something. */
-  readonly #usedByOwner = new Map<string, number>();
+  readonly #usedByOwner = new YoungMap<string, number>();
   readonly #releaseListeners = new Set<() => void>();
   #used = 0;
 
@@ -40,7 +41,7 @@ export class Ledger {
     return this.capacity - this.#used;
   }
 
-  get usedByOwner(): ReadonlyMap<string, number> {
+  get usedByOwner(): Omit<YoungMap<string, number>, 'set' | 'delete' | 'clear'> {
     return this.#usedByOwner;
   }
 

@@ -8,7 +8,7 @@
  * - A log with a large tail, or with changes other than appends, syncs its own files. A few logs do so in parallel.
  * - Journaled logs are settled in the background, as slowly as the journal's free space allows (`journal-pacing.ts`).
  */
-import { buggify, sometimes, type Offset } from '@jackdaw/base';
+import { buggify, sometimes, YoungSet, type Offset } from '@jackdaw/base';
 import { maxTailBytes, type Journaled, type JournalRound, type SyncJournal } from '../journal/sync-journal.ts';
 
 /** The part of a log that the flusher uses. */
@@ -64,7 +64,7 @@ export class LogFlusher<Log extends Flushable> {
   readonly #options: LogFlusherOptions<Log>;
   readonly #maxParallelSyncs: number;
   /** The logs with small tails that are waiting for the next round, oldest first. */
-  readonly #nextRound = new Set<Log>();
+  readonly #nextRound = new YoungSet<Log>();
   /** The logs that are waiting for an individual sync, oldest first. */
   readonly #queue = new Set<Log>();
   /** The queued logs that must sync their files even if their records become durable in another way. */

@@ -5,7 +5,7 @@
  * Its CRC detects a torn write, and it can always be rebuilt from the log (B5).
  */
 
-import { assert, type Clock, noOwner, type Offset, sometimes } from '@jackdaw/base';
+import { assert, YoungMap, type Clock, noOwner, type Offset, sometimes } from '@jackdaw/base';
 import {
   batchBaseSequence,
   batchLastOffset,
@@ -97,7 +97,7 @@ export class ProducerState {
   /** The number of producers at which `commit` next considers removing the expired ones. */
   #nextExpiryCount = 0;
   /** The open transactions, keyed by first offset, in ascending order. */
-  #openTransactions = new Map<Offset, Transaction>();
+  #openTransactions = new YoungMap<Offset, Transaction>();
   #unreplicated = new UnreplicatedTransactions();
   /** The state covers every record below this offset. */
   endOffset: Offset = 0;
@@ -221,7 +221,7 @@ export class ProducerState {
     const wasOpen = this.#closeTransaction(completed.firstOffset);
     assert(wasOpen, 'a transaction ends that never began', completed.firstOffset);
     this.#unreplicated.add(completed.firstOffset, completed.lastOffset);
-    const oldest = this.#openTransactions.keys().next().value ?? Number.POSITIVE_INFINITY;
+    const [oldest = Number.POSITIVE_INFINITY] = this.#openTransactions.keys();
     return Math.min(oldest, completed.lastOffset + 1);
   }
 
@@ -252,7 +252,7 @@ export class ProducerState {
   firstUnstableOffset(highWatermark: Offset): Offset | null {
     // Fast path: this runs for every partition of every fetch, and usually there are no transactions.
     if (this.#openTransactions.size === 0 && this.#unreplicated.size === 0) return null;
-    const firstOpen = this.#openTransactions.keys().next().value ?? Number.POSITIVE_INFINITY;
+    const [firstOpen = Number.POSITIVE_INFINITY] = this.#openTransactions.keys();
     const first = Math.min(firstOpen, this.#unreplicated.firstOffset(highWatermark));
     return first === Number.POSITIVE_INFINITY ? null : first;
   }

@@ -62,7 +62,7 @@ test('a producer table behaves like a map while it grows and shrinks, and charge
         charges.set(owner, (charges.get(owner) ?? 0) + bytesPerProducer + (isExtended ? bytesPerExtension : 0));
       }
       assert.equal(memory.usedWithoutExtensions, model.size * bytesPerProducer);
-      assert.deepEqual(memory.ledger.usedByOwner, charges);
+      assert.deepEqual(new Map(memory.ledger.usedByOwner), charges);
     }
     table.clear();
     assert.deepEqual([table.size, memory.ledger.usedByOwner.size, memory.usedWithoutExtensions], [0, 0, 0]);

@@ -4,7 +4,7 @@
  * As in Kafka, an invalid frame closes the connection, because the client could not parse any response to it. The exception is
  * an ApiVersions request with an unknown version, which gets a v0 response (F7).
  */
-import { beginWork, endWork, limitTable, settleWork, Slices } from '@jackdaw/base';
+import { beginWork, endWork, limitTable, settleWork, Slices, YoungSet } from '@jackdaw/base';
 import {
   apiDefinitions,
   ApiKey,
@@ -111,7 +111,7 @@ export class Dispatcher implements ConnectionHandler {
   readonly #largeResponses = new FairTaskQueue();
   #open = 0;
   /** The open requests whose handlers are waiting asynchronously, in arrival order. */
-  readonly #waiting = new Set<RequestContext>();
+  readonly #waiting = new YoungSet<RequestContext>();
 
   constructor(broker: BrokerServices, handlers: readonly ApiHandler[], observer: RequestObserver) {
     this.#broker = broker;

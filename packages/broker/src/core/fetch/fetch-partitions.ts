@@ -5,6 +5,7 @@
  * read everything and knows its offsets. Reads then skip it until its replica reports a change or the consumer updates it. Some
  * changes have no event, such as a failed disk or a follower catching up, so all partitions are also read once a second.
  */
+import { YoungSet, YoungMap } from '@jackdaw/base';
 import type { Partition, PartitionListener } from '../replica/partition.ts';
 
 /** One partition of a fetch, including the offsets that were last sent to the consumer. */
@@ -36,8 +37,8 @@ export class FetchPartitions {
   /** Called when an idle partition becomes active. A waiting fetch sets it. */
   onActivated: (() => void) | null = null;
   readonly #all = new Map<string, TrackedPartition>();
-  readonly #active = new Set<TrackedPartition>();
-  readonly #idle = new Map<Partition, TrackedPartition>();
+  readonly #active = new YoungSet<TrackedPartition>();
+  readonly #idle = new YoungMap<Partition, TrackedPartition>();
   readonly #onChange = (replica: Partition): void => {
     const partition = this.#idle.get(replica);
     if (partition !== undefined) this.activate(partition);

@@ -8,7 +8,7 @@
  * No request starts while too many are in flight or too many response bytes are queued for a slow reader (F3). Received frames
  * then wait, and the socket is paused. It is also paused while its requests do not fit in the shared request memory.
  */
-import { sometimes } from '@jackdaw/base';
+import { sometimes, YoungSet } from '@jackdaw/base';
 import type { Buffer } from 'node:buffer';
 import type { Clock, TurnScheduler } from '@jackdaw/base';
 import { isOutOfMemory } from '@jackdaw/codecs';
@@ -149,7 +149,7 @@ export class Connection {
   readonly #bytes: ByteCounts;
   readonly #slots: Slot[] = [];
   /** Callbacks of waiting requests, removed when the wait ends. There are at most a few per in-flight request. */
-  readonly #closeListeners = new Set<() => void>();
+  readonly #closeListeners = new YoungSet<() => void>();
   /** Frames that were received but not started. Bounded by `maxWaitingBytes` plus one socket chunk and one frame. */
   readonly #waiting = new FrameQueue();
   #abandonedRequests = 0;

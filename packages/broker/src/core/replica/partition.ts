@@ -4,7 +4,7 @@
  * The replica manager assigns roles from the metadata. Callers pass the role object that they looked up when they append or
  * read. A role object lives for one leader epoch and is never reused, so an operation under a stale role is rejected.
  */
-import { assert, type Clock, type LeaderEpoch, type NodeId, type Offset } from '@jackdaw/base';
+import { assert, YoungSet, type Clock, type LeaderEpoch, type NodeId, type Offset } from '@jackdaw/base';
 import { StorageError, type AppendResult, type LeaderAppendOptions, type PartitionLog } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { GapGuard } from './gap-guard.ts';
@@ -86,7 +86,7 @@ export class Partition {
   readonly reader = new PartitionReader(this);
   readonly visibility: Visibility;
   readonly #host: PartitionHost;
-  readonly #listeners = new Set<PartitionListener>();
+  readonly #listeners = new YoungSet<PartitionListener>();
   #log: PartitionLog | null = null;
   #role: Role = { kind: 'none' };
   #desired: DesiredPartition;

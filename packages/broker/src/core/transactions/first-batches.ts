@@ -3,6 +3,7 @@
  * are appended immediately, except that those arriving during the verification queue behind the first, to preserve the
  * producer's order.
  */
+import { YoungMap } from '@jackdaw/base';
 import type { ProducerIdentity } from '@jackdaw/coordinator';
 import type { Verification } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -32,7 +33,7 @@ interface Head {
 
 export class FirstBatches {
   /** The batches queued behind a first batch, by producer and partition. */
-  readonly #behind = new Map<string, FirstBatch[]>();
+  readonly #behind = new YoungMap<string, FirstBatch[]>();
 
   /** Whether the batch must go through `append`. Otherwise it can be appended immediately. */
   mustWait(batch: Pick<FirstBatch, 'leaderPartition' | 'producerId' | 'producerEpoch'>): boolean {

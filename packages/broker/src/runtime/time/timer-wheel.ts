@@ -4,7 +4,7 @@
  * Produce and Fetch requests almost always finish before their timeout, and a Node timer for each would cost more than the
  * request itself. Deadlines are accurate to one slot. The wheel sleeps until the next non-empty slot.
  */
-import { type Clock, type Timer, type Timers } from '@jackdaw/base';
+import { YoungSet, type Clock, type Timer, type Timers } from '@jackdaw/base';
 
 const slotMs = 20;
 const slotCount = 512;
@@ -17,7 +17,7 @@ interface Entry {
 export class TimerWheel implements Timers {
   readonly #clock: Clock;
   readonly #timers: Timers;
-  readonly #slots: Set<Entry>[] = Array.from({ length: slotCount }, () => new Set<Entry>());
+  readonly #slots: YoungSet<Entry>[] = Array.from({ length: slotCount }, () => new YoungSet<Entry>());
   #size = 0;
   #cursor = 0;
   #timer: Timer | null = null;
@@ -38,7 +38,7 @@ export class TimerWheel implements Timers {
     if (this.#size === 0) this.#cursor = Math.floor(now / slotMs);
     const dueSlot = Math.max(this.#cursor + 1, Math.ceil((now + delayMs) / slotMs));
     const entry: Entry = { dueSlot, callback };
-    const slot = this.#slots[dueSlot % slotCount] as Set<Entry>;
+    const slot = this.#slots[dueSlot % slotCount] as YoungSet<Entry>;
     slot.add(entry);
     this.#size++;
     this.#wakeAt(Math.min(dueSlot, this.#cursor + slotCount), now);
@@ -74,7 +74,8 @@ export class TimerWheel implements Timers {
     // After a stall of more than one revolution, a single pass over all slots is enough.
     if (target - this.#cursor > slotCount) this.#cursor = target - slotCount;
     try {
-      while (this.#cursor < target && this.#size > 0) this.#fire(this.#slots[++this.#cursor % slotCount] as Set<Entry>, target);
+      while (this.#cursor < target && this.#size > 0)
+        this.#fire(this.#slots[++this.#cursor % slotCount] as YoungSet<Entry>, target);
     } finally {
       this.#wakeSlot = Number.POSITIVE_INFINITY;
       if (this.#size > 0) this.#wakeAt(this.#nextSlot(), this.#clock.monotonicMs());
@@ -82,7 +83,7 @@ export class TimerWheel implements Timers {
   }
 
   /** Fires a slot's due entries. Those for a later revolution stay. */
-  #fire(slot: Set<Entry>, target: number): void {
+  #fire(slot: YoungSet<Entry>, target: number): void {
     for (const entry of slot) {
       if (entry.dueSlot > target) continue;
       slot.delete(entry);
