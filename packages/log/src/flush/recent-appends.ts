@@ -7,7 +7,7 @@ import { assert, type BytePosition } from '@jackdaw/base';
 export class RecentAppends {
   readonly #maxBytes: number;
   /** The appended buffers, which are contiguous in the active segment. */
-  #pieces: Uint8Array[] = [];
+  readonly #pieces: Uint8Array[] = [];
   #startPosition: BytePosition = 0;
   #endPosition: BytePosition = 0;
 
@@ -63,7 +63,8 @@ export class RecentAppends {
   }
 
   #beginAt(position: BytePosition): void {
-    if (this.#pieces.length > 0) this.#pieces = [];
+    // Empty the array instead of replacing it. A dead array in the old generation would keep its buffers until a full collection.
+    if (this.#pieces.length > 0) this.#pieces.length = 0;
     this.#startPosition = position;
     this.#endPosition = position;
   }
