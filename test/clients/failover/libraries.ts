@@ -39,10 +39,12 @@ function newest(client: Client, install: Installable['install'], longestWaitMs: 
 
 const plainKafkajs = newest(kafkajs, withNode, 5_000);
 const plainPlatformatic = newest(platformatic, withNode, 5_000);
+const plainKafkaGo = newest(kafkaGo, installGoApplication, 10_000);
 
 export const libraries: readonly Library[] = [
   plainKafkajs,
   { ...plainKafkajs, name: 'kafkajs-batches', title: 'kafkajs, several partitions in each `send`', recordsPerSend: 6 },
+  { ...plainKafkajs, name: 'kafkajs-threshold', title: 'kafkajs, with `autoCommitThreshold: 1`' },
   { name: 'nestjs', title: `NestJS ${nestVersion}, on kafkajs`, install: () => installNest(nestVersion), longestWaitMs: 5_000 },
   plainPlatformatic,
   { ...plainPlatformatic, name: 'platformatic-loop', title: '@platformatic/kafka, with the recommended loop' },
@@ -54,6 +56,7 @@ export const libraries: readonly Library[] = [
   newest(aiokafka, withPython, 3_000),
   newest(franz, installGoApplication, 5_000),
   newest(sarama, installGoApplication, 3_000),
-  newest(kafkaGo, installGoApplication, 10_000),
+  plainKafkaGo,
+  { ...plainKafkaGo, name: 'kafka-go-tuned', title: 'kafka-go, with the recommended settings' },
   newest(rdkafka, withDriver('application'), 3_000),
 ];

@@ -84,6 +84,7 @@ const platformatic: Library = {
 const libraries: Record<string, Library> = {
   kafkajs: kafkajsLibrary,
   'kafkajs-batches': kafkajsLibrary,
+  'kafkajs-threshold': kafkajsLibrary,
   platformatic,
   'platformatic-loop': {
     producer: platformatic.producer,
@@ -184,6 +185,7 @@ function withKafkajsApi(connect: () => { producer(): kafkajs.Producer; consumer(
       await consumer.connect();
       await consumer.subscribe({ topics: [topic] });
       await consumer.run({
+        ...(libraryName === 'kafkajs-threshold' && { autoCommitThreshold: 1 }),
         eachMessage: ({ partition, message }) => Promise.resolve(handle(partition, message.offset, message.value)),
       });
     },

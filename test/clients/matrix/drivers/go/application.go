@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-var brokers, topic, group, role = strings.Split(os.Args[1], ","), os.Args[2], os.Args[3], os.Args[5]
+var brokers, topic, group, library, role = strings.Split(os.Args[1], ","), os.Args[2], os.Args[3], os.Args[4], os.Args[5]
 
 func main() {
 	if role == "consumer" {
