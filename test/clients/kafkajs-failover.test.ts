@@ -64,6 +64,8 @@ test('a kafkajs consumer whose coordinator survives does not rejoin, which could
     return counts;
   };
   const [moved, unaffected] = await Promise.all([start('orders', 0), start('prices', 1)]);
+  // A consumer first asks its coordinator for the offsets. Until it fetches, no other broker can prompt it.
+  await until('both consumers have fetched', () => moved.fetches > 0 && unaffected.fetches > 0);
   await cluster.waitForIsr(offsetsTopic, 3);
   const victim = await cluster.waitForLeader(offsetsTopic, 0);
   assert.notEqual(await cluster.waitForLeader(offsetsTopic, 1), victim);
