@@ -1,6 +1,6 @@
 /**
- * Tests that steady traffic leaves almost nothing for a full garbage collection, whose pauses would set the tail latency. The tests
- * count bytes for a fixed amount of work. They pace that work, and a slow machine only makes it take longer.
+ * Tests that steady traffic leaves almost nothing for a full garbage collection, whose pauses would set the tail latency. The
+ * tests count bytes for a fixed amount of work. They pace that work, and a slow machine only makes it take longer.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

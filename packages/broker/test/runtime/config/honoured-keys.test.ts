@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { limitTable, type Limit } from '@jackdaw/base';
+import { acceptedRisksKey } from '@jackdaw/client';
 import { brokerConfigKeys, topicConfigKeys, type ConfigKey } from '@jackdaw/metadata';
 import { promotedFromKey, queueRevisionKey, queueRoleKey } from '@jackdaw/protocol';
 
@@ -35,8 +36,9 @@ function withoutComments(text: string): string {
   return text.replaceAll(/\/\*[\s\S]*?\*\//g, '').replaceAll(/^\s*\/\/.*$/gm, '');
 }
 
-/** Keys that clients need too, so that the source names them by a constant of the protocol package. */
+/** Keys that clients need too, so that the source names them by a constant of another package. */
 const constants = new Map([
+  [acceptedRisksKey, 'acceptedRisksKey'],
   [promotedFromKey, 'promotedFromKey'],
   [queueRevisionKey, 'queueRevisionKey'],
   [queueRoleKey, 'queueRoleKey'],
