@@ -266,7 +266,7 @@ export function liveResetEffects(reset: LiveReset): string[] {
 }
 
 export interface LiveResetExplanation {
-  /** Who is evicted. */
+  /** Lines that name the evicted members. */
   readonly summary: readonly string[];
   /** What every eviction means for the application. */
   readonly details: readonly string[];

@@ -107,7 +107,7 @@ class Round {
     }
     const offset = step === 'seek' ? 50 : 150;
     await this.#commit(seeker, offset, prng.chance(0.5));
-    // After a failover, a new process cannot be told from an evicted one.
+    // After a failover, the coordinator cannot distinguish a new process from an evicted one.
     if (step === 'new process' && !isSameLeadership(coordination, this.#coordination())) return;
     await this.#expect(seeker, offset, 'SeekIsStored');
     sometimes('workload: a seek after a live reset is stored');
