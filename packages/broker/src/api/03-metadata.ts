@@ -59,7 +59,7 @@ async function handleMetadata(
   context: RequestContext,
 ): Promise<MetadataResponseDraft> {
   if (context.version < firstVersionWithTopicIds && hasTopicIds(request)) return rejectAll(request, ErrorCode.INVALID_REQUEST);
-  const delay = broker.workarounds.kafkajs.maybeDelayMetadata(context.connection, context.version);
+  const delay = broker.workarounds.metadataDelay.maybeDelay(context.connection, context.version);
   if (delay !== null) await delay;
   const wantsAll = request.topics === null || (context.version === 0 && request.topics.length === 0);
   const mayCreate = request.allowAutoTopicCreation && broker.config.view.boolean('auto.create.topics.enable');

@@ -38,7 +38,7 @@ async function partitionFor(version: number) {
     controllerId: () => 1,
     clock: new ManualClock(),
     scheduler: { defer: setImmediate },
-    workarounds: { recentlyFenced: { listedFor: () => [] }, kafkajs: { maybeDelayMetadata: () => null } },
+    workarounds: { recentlyFenced: { listedFor: () => [] }, metadataDelay: { maybeDelay: () => null } },
   };
   const broker = parts as unknown as BrokerServices;
   const request = { topics: [{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }], allowAutoTopicCreation: false };

@@ -28,7 +28,7 @@ function brokerWith(settings: Record<string, number | boolean>, code: number | n
     config: { view },
     clock: { monotonicMs: () => 0 },
     scheduler: { defer: setImmediate },
-    workarounds: { recentlyFenced: { listedFor: () => [] }, kafkajs: { maybeDelayMetadata: () => null } },
+    workarounds: { recentlyFenced: { listedFor: () => [] }, metadataDelay: { maybeDelay: () => null } },
     clusterId: () => 'cluster',
     controllerId: () => 1,
     whenApplied: () => new Promise(() => undefined),

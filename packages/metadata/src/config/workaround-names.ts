@@ -7,6 +7,7 @@ export const workaroundNames = [
   'kafkajs-metadata',
   'kafkajs-seek',
   'kafka-go-batches',
+  'sarama-metadata',
   'platformatic-sessions',
   'platformatic-listing',
   'platformatic-redirect',

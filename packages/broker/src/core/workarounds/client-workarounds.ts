@@ -6,6 +6,7 @@
  */
 import type { MetadataDelta } from '@jackdaw/metadata';
 import { KafkajsFailover, type KafkajsFailoverOptions } from './kafkajs-failover.ts';
+import { MetadataDelay, type MetadataDelayOptions } from './metadata-delay.ts';
 import { PlatformaticFetches } from './platformatic-fetches.ts';
 import { RecentlyFencedBrokers, type RecentlyFencedOptions } from './recently-fenced-brokers.ts';
 import type { WorkaroundSwitches } from './switches.ts';
@@ -14,12 +15,14 @@ export class ClientWorkarounds {
   readonly switches: WorkaroundSwitches;
   readonly recentlyFenced: RecentlyFencedBrokers;
   readonly kafkajs: KafkajsFailover;
+  readonly metadataDelay: MetadataDelay;
   readonly platformatic: PlatformaticFetches;
 
-  constructor(options: RecentlyFencedOptions & KafkajsFailoverOptions) {
+  constructor(options: RecentlyFencedOptions & KafkajsFailoverOptions & MetadataDelayOptions) {
     this.switches = options.switches;
     this.recentlyFenced = new RecentlyFencedBrokers(options);
     this.kafkajs = new KafkajsFailover(options);
+    this.metadataDelay = new MetadataDelay(options);
     this.platformatic = new PlatformaticFetches(options);
   }
 

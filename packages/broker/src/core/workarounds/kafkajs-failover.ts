@@ -14,8 +14,6 @@
 import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
 import type { MetadataDelta, MetadataImage } from '@jackdaw/metadata';
 import { ApiKey, internalTopics } from '@jackdaw/protocol';
-import { sleep } from '../../runtime/time/sleep.ts';
-import type { LostPeers } from '../peers/lost-peers.ts';
 import type { ConsumerFilter } from './moved-consumers.ts';
 import { isKafkajs, type ClientTraits } from './recognition.ts';
 import type { WorkaroundSwitches } from './switches.ts';
@@ -25,7 +23,6 @@ export interface KafkajsFailoverOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly image: () => MetadataImage;
-  readonly lostPeers: Pick<LostPeers, 'isFencingExpected'>;
   readonly switches: WorkaroundSwitches;
   /** Finds the consumers whose groups are in these partitions of `__consumer_offsets`. */
   readonly findMovedConsumers: (partitions: Iterable<number>) => Promise<ConsumerFilter>;
@@ -58,7 +55,6 @@ const rejoinMs = 60_000;
  * dead, because the controller moves a broker's partitions in batches and fences it last.
  */
 const redirectMs = 15_000;
-const pollIntervalMs = 10;
 
 export class KafkajsFailover {
   readonly #options: KafkajsFailoverOptions;
@@ -152,21 +148,6 @@ export class KafkajsFailover {
   /** Whether a SyncGroup request may follow a JoinGroup that kept the generation. It allows extra time for a slow assignor. */
   mayHaveKeptGeneration(connection: ClientTraits, version: number): boolean {
     return isKafkajs(connection, ApiKey.SyncGroup, version) && this.#msSince(this.#lastDepartureMs) <= 10 * rejoinMs;
-  }
-
-  /**
-   * Returns a promise for which a Metadata request must wait, or null. kafkajs refreshes its metadata as soon as a connection
-   * closes, which is before the failover, and a consumer has only five retries between two rebalances.
-   */
-  maybeDelayMetadata(connection: ClientTraits, version: number): Promise<void> | null {
-    const { lostPeers, switches } = this.#options;
-    if (!isKafkajs(connection, ApiKey.Metadata, version) || !lostPeers.isFencingExpected) return null;
-    return switches.tryAct('kafkajs-metadata') ? this.#waitForFencing() : null;
-  }
-
-  async #waitForFencing(): Promise<void> {
-    const { lostPeers, timers } = this.#options;
-    while (lostPeers.isFencingExpected) await sleep(timers, pollIntervalMs);
   }
 
   #announceFailover(): void {

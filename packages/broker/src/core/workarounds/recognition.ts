@@ -38,6 +38,10 @@ export function isDotnet({ clientSoftware }: Pick<Connection, 'clientSoftware'>)
   return dotnetPattern.test(clientSoftware);
 }
 
+export function isSarama({ clientSoftware }: Pick<Connection, 'clientSoftware'>): boolean {
+  return clientSoftware.startsWith('sarama ');
+}
+
 export function isKafkajs({ apiVersionsVersion }: ClientTraits, apiKey: number, version: number): boolean {
   if (version !== kafkajsVersions.get(apiKey)) return false;
   // kafkajs fetches on separate connections, which never carry ApiVersions.

@@ -1,4 +1,4 @@
-/** Tests when kafkajs consumers are made to rejoin, and when their Metadata requests wait for a failover. */
+/** Tests when kafkajs consumers are made to rejoin. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -7,7 +7,6 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { joinGroupHandler } from '../../../src/api/11-join-group.ts';
 import type { BrokerServices } from '../../../src/api/dispatch/broker-services.ts';
 import type { RequestContext } from '../../../src/api/dispatch/handler.ts';
-import { LostPeers } from '../../../src/core/peers/lost-peers.ts';
 import { KafkajsFailover } from '../../../src/core/workarounds/kafkajs-failover.ts';
 import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
 
@@ -25,7 +24,6 @@ function setUp(disabled: string[] = []) {
   const callbacks = new Set<() => void>();
   const brokers = new Map([[2, states.live]]);
   const image = (): MetadataImage => ({ brokers }) as unknown as MetadataImage;
-  const lostPeers = new LostPeers(clock, image);
   const switches = new WorkaroundSwitches(() => disabled);
   const setTimer = (_delayMs: number, callback: () => void) => {
     callbacks.add(callback);
@@ -36,7 +34,7 @@ function setUp(disabled: string[] = []) {
     lookups.push([...partitions]);
     return Promise.resolve((clientId: string) => clientId === 'moved');
   };
-  const kafkajs = new KafkajsFailover({ nodeId: 1, clock, timers: { setTimer }, image, lostPeers, switches, findMovedConsumers });
+  const kafkajs = new KafkajsFailover({ nodeId: 1, clock, timers: { setTimer }, image, switches, findMovedConsumers });
   const fireTimers = (): void => {
     const due = [...callbacks];
     callbacks.clear();
@@ -61,7 +59,7 @@ function setUp(disabled: string[] = []) {
     return check() || (await nextTurn().then(check));
   };
   assert.equal(kafkajs.shouldRejectFetch({ connection, version: 11, clientId: 'moved' }, []), false);
-  return { time, kafkajs, lostPeers, switches, change, connection, isRejected, fireTimers, lookups };
+  return { time, kafkajs, switches, change, connection, isRejected, lookups };
 }
 
 test('after a coordinator is fenced, one fetch on each connection of its kafkajs consumers is rejected', async () => {
@@ -146,21 +144,6 @@ test("a kafkajs leader's rejoin keeps the generation only shortly after a failov
   assert.equal(kafkajs.mayHaveKeptGeneration(newConnection(), 3), true);
 });
 
-test("kafkajs's Metadata request waits until a lost broker is fenced, but not for one that stays unreachable", async () => {
-  const { time, kafkajs, lostPeers, change } = setUp();
-  assert.equal(kafkajs.maybeDelayMetadata(newConnection(), 6), null);
-  lostPeers.onStreamEnd(2);
-  assert.equal(kafkajs.maybeDelayMetadata(newConnection(3), 6), null);
-  const delay = kafkajs.maybeDelayMetadata(newConnection(), 6)?.then(() => 'ended');
-  assert.equal(await Promise.race([delay, nextTurn('waiting')]), 'waiting');
-  change('fenced');
-  assert.equal(await Promise.race([delay, nextTurn('waiting')]), 'ended');
-  change('live');
-  time.nowMs = 2_000;
-  lostPeers.onStreamEnd(2);
-  assert.equal(kafkajs.maybeDelayMetadata(newConnection(), 6), null);
-});
-
 test("kafkajs's JoinGroup gets NOT_COORDINATOR from a coordinator that is still loading", () => {
   const groups = { shardOf: () => ({}), partitionOf: () => 0, isLoaded: () => false };
   const broker = { groups, workarounds: { kafkajs: setUp().kafkajs } } as unknown as BrokerServices;
@@ -171,13 +154,7 @@ test("kafkajs's JoinGroup gets NOT_COORDINATOR from a coordinator that is still 
 });
 
 test('a disabled workaround neither acts nor counts', async () => {
-  const { kafkajs, lostPeers, switches, change, isRejected } = setUp([
-    'kafkajs-rejoin',
-    'kafkajs-generation',
-    'kafkajs-metadata',
-  ]);
-  lostPeers.onStreamEnd(2);
-  assert.equal(kafkajs.maybeDelayMetadata(newConnection(), 6), null);
+  const { kafkajs, switches, change, isRejected } = setUp(['kafkajs-rejoin', 'kafkajs-generation']);
   change('fenced', '__consumer_offsets');
   assert.deepEqual([await isRejected(), kafkajs.shouldKeepGeneration(newConnection(), 5)], [false, false]);
   assert.deepEqual(new Set(switches.counts.values()), new Set([0]));
