@@ -1,8 +1,8 @@
 /** Tests what a service relies on: declaring its queue through a deployment, noticing duplicates, and rescheduling a job. */
 import assert from 'node:assert/strict';
 import { after, test, type TestContext } from 'node:test';
-import { alterConfigs, describeConfigs } from '@jackdaw/client';
-import { queueRevisionKey } from '@jackdaw/protocol';
+import { alterConfigs, declareQueue, describeConfigs, parseQueueOptions } from '@jackdaw/client';
+import { apis, queueRevisionKey } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
 import { Queue, Worker, type DeclareOptions, type QueueDifference } from '../src/index.ts';
 
@@ -47,6 +47,20 @@ for (const exists of [false, true]) {
     await open(t, name).create(optionsOf(6));
   });
 }
+
+test('a declaration overrides a lower revision that is applied between its read and its write', async (t) => {
+  const queue = open(t, 'overtaken');
+  await queue.declare({ revision: 1, attempts: 3 });
+  const callAny = client.callAny.bind(client);
+  let lower: Promise<QueueDifference[]> | undefined;
+  t.mock.method(client, 'callAny', async (...args: Parameters<typeof callAny>) => {
+    if (Object.is(args[0], apis.incrementalAlterConfigs)) await (lower ??= queue.declare({ revision: 2, attempts: 8 }));
+    return await callAny(...args);
+  });
+  await declareQueue(client, 'overtaken', { ...parseQueueOptions({ attempts: 3 }), revision: 3 });
+  assert.deepEqual(await lower, []);
+  await queue.create({ attempts: 3 });
+});
 
 test('unsafe changes are reported and not made, and the others are applied', async (t) => {
   const [queue, warnings] = [open(t, 'guarded'), captureWarnings(t)];

@@ -12,7 +12,7 @@ import type { Cluster } from '../cluster.ts';
 import { sleepUnlessAborted } from '../sleep.ts';
 import { createQueue, expectDone, isConfig, type QueueResource } from './create-queue.ts';
 import { isOptionKey, optionDifferenceOf, type OptionDifference } from './option-conflicts.ts';
-import { orderKey, unlimited, type Difference, type QueueOptions } from './queue-plan.ts';
+import { orderKey, unlimited, type Difference, type QueueOptions, type Setting } from './queue-plan.ts';
 import { changesOf, checkChanges } from './update-queue.ts';
 
 export interface KeptSetting extends OptionDifference {
@@ -64,11 +64,21 @@ async function applyAll(cluster: Cluster, updates: ReadonlyMap<QueueResource, Di
   for (const [resource, changes] of updates) if (changes.length > 0) checkChanges(resource, changes);
   for (const validateOnly of [true, false]) {
     for (const [resource, changes] of updates) {
-      const settings = [...changes, { key: queueRevisionKey, value: String(revision) }];
+      const settings = [...changes, ...settingsToRestate(resource), { key: queueRevisionKey, value: String(revision) }];
       const operations = settings.map(({ key, value }) => ({ key, value, operation: 'set' }) as const);
       expectDone(resource, await alterConfigs(cluster, resource, operations, { validateOnly }));
     }
   }
+}
+
+/**
+ * Returns the declared settings that already have their value. They are written too, because a lower revision may change them
+ * after they were read. That is left out for the topics' settings and the ordering, where undoing such a change would be unsafe.
+ */
+function settingsToRestate({ type, settings, differences }: QueueResource): Setting[] {
+  if (type !== 'group') return [];
+  const matching = settings.filter(({ key }) => !differences.some((difference) => difference.key === key));
+  return matching.filter(({ key, isRequired }) => isRequired && isOptionKey(key) && key !== orderKey);
 }
 
 function revisionOf({ actual }: QueueResource): number {
