@@ -13,6 +13,7 @@ import {
 } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
 import { jackdawVersionFeature, supportedFeatures } from '@jackdaw/metadata';
+import { queueRevisionKey } from '@jackdaw/protocol';
 import { Queue, Worker } from '@jackdaw/queue';
 import { startCluster } from '@jackdaw/testing';
 import { migration, setConfigs, untilCaughtUp } from './commands.ts';
@@ -73,6 +74,29 @@ test('a promoted queue that never had a worker has its settings, runs its jobs a
   await retryUntil('a dead job', async () => (await queue.getJob('waiting'))?.state === 'dead');
   await worker.close();
   assert.equal((await queue.counts()).dead, 1);
+});
+
+test("a copied queue has its source's revision, even a lower one, so a restart keeps an operator's change", async (t) => {
+  const { source, target, to, expect, untilComplete } = await migration(t);
+  const old = new Queue('mail', { brokers: source.bootstrapServers });
+  const queue = new Queue('mail', { brokers: target.bootstrapServers });
+  t.after(() => Promise.all([old.close(), queue.close()]));
+  t.mock.method(process, 'emitWarning', () => undefined);
+  const declaration = { revision: 1, partitions: 1, attempts: 3 };
+  await old.declare(declaration);
+  await old.update({ attempts: 9 });
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilCaughtUp(to, mailTopics.length);
+  // The copy is now ahead, as if the source's revision had been deleted and declared again between two syncs.
+  await setConfigs(to, 'group', 'mail', { [queueRevisionKey]: '5' });
+  await retryUntil("the source's revision", async () => {
+    const [group] = await describeConfigs(to, [{ type: 'group', name: 'mail' }], { keys: [queueRevisionKey] });
+    return group?.entries[0]?.value === '1';
+  });
+  await untilComplete();
+  await expect('promote old -y', 0);
+  const kept = { option: 'attempts', actual: '9', declared: '3', reason: 'already-applied' };
+  assert.deepEqual(await queue.declare(declaration), [kept]);
 });
 
 test('a queue whose settings the target rejects reports that, and loses no jobs in a forced promotion', async (t) => {

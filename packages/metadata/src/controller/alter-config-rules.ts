@@ -170,6 +170,8 @@ function checkQueueRevision(image: MetadataImage, { resourceType, resourceName, 
   const requested = Number(changes.get(queueRevisionKey) ?? Infinity);
   const current = Number(image.overridesOf(resourceType, resourceName).get(queueRevisionKey));
   if (!(requested < current)) return null;
+  // A mirror follows its source, where the revision may have started over. A queue's group has the name of its job topic.
+  if ((image.mirrors.topics.get(resourceName)?.state ?? 'promoted') !== 'promoted') return null;
   return apiError(
     'INVALID_CONFIG',
     `${queueRevisionKey} cannot be lowered from ${current} to ${requested}. Delete it to start over.`,
