@@ -25,7 +25,8 @@ const brokers = await findBrokers();
 // In an application, this part belongs to the program that has the work, such as a web server.
 /** @type {Queue<Mail>} */
 const queue = new Queue('example.mail', { brokers });
-await queue.create({ attempts: 3, backoff: '1s' });
+// Raise the revision whenever you change an option.
+await queue.declare({ revision: 1, attempts: 3, backoff: '1s' });
 await queue.add({ to: 'ann@example.com' });
 await queue.add({ to: 'busy@example.com' });
 await queue.add({ to: 'no-at-sign' });
