@@ -47,14 +47,18 @@ test('a kafkajs group is slow while it works through one partition, and stuck on
   const eachMessage = (): Promise<void> => (isEnding ? Promise.resolve() : new Promise((resolve) => (finishRecord = resolve)));
   await consumer.run({ autoCommitThreshold: 1, eachMessage });
 
+  // The consumer must also make progress while a check runs, which can take longer than `stuckAfterMs`.
+  const working = setInterval(() => finishRecord(), 100);
+  context.after(() => clearInterval(working));
   await retryUntil('the slow group', async () => {
-    finishRecord();
     const group = await attentionFor('billing');
     assert.deepEqual([group?.isSlow, group?.hasMembers, group?.partitions], [true, true, []]);
     const { stderr } = await runJackdaw(cluster, `group describe billing --stuck-after ${stuckAfterMs}ms`);
     assert.match(stderr, /billing is slow: .* have left orders-\d waiting/);
     assert.doesNotMatch(stderr, /stuck|peek/);
+    return true;
   });
+  clearInterval(working);
   await until('the stuck group', async () => ((await attentionFor('billing'))?.partitions.length ?? 0) > 0);
 });
 
@@ -74,6 +78,6 @@ test('a group with the consumer protocol is slow too', async () => {
       member: { memberId, generationId: memberEpoch, groupInstanceId: null },
       offsets: [{ topic: 'parcels', partition: 0, offset: ++offset }],
     });
-    assert.equal((await attentionFor(groupId))?.isSlow, true);
+    return (await attentionFor(groupId))?.isSlow;
   });
 });

@@ -23,6 +23,7 @@ async function expectDependents(expected: Readonly<Record<string, readonly strin
     const { topics } = await describeTopicUsage(await cluster.client(), Object.keys(expected));
     const found = Array.from(topics, ([topic, { dependents }]) => [topic, dependents.map(({ kind, name }) => `${kind} ${name}`)]);
     assert.deepEqual(Object.fromEntries(found), expected);
+    return true;
   });
 }
 
@@ -83,7 +84,8 @@ test('retry topics, dead-letter topics and redrive logs are needed, but not by a
     'dlq.refunds.redrive': ['redrives dlq.refunds'],
   });
   assert.doesNotMatch((await succeed('topic delete payments payments.retry')).stderr, /warning/);
-  const { stderr } = await succeed('scripts run kafka-topics --delete --topic dlq.refunds');
+  const script = `scripts run kafka-topics --bootstrap-server ${cluster.bootstrapServers}`;
+  const { stderr } = await succeed(`${script} --delete --topic dlq.refunds`);
   assert.match(stderr, /warning: topic "dlq.refunds" is needed by share group "clerks" \(dead letters\)/);
 });
 
@@ -120,7 +122,7 @@ test('a Streams application needs its internal topics, and a plain consumer with
   };
   await retryUntil('the join', async () => {
     const response = await client.callNode(await client.coordinatorOf('group', 'new-app'), apis.streamsGroupHeartbeat, join);
-    assert.equal(response.errorCode, 0);
+    return response.errorCode === 0;
   });
   let isAssigned = false;
   const consumer = new GroupConsumer(client, { groupId: 'plain', topics: ['words'], onAssigned: () => void (isAssigned = true) });
@@ -147,6 +149,7 @@ test("an idle queue's topics are marked as needed, and left out where only names
       rows.map(({ dependents }) => dependents.length).sort((a, b) => a - b),
       [0, 1, 1, 1, 1],
     );
+    return true;
   });
   assert.match((await list('table')).stdout, /^mail\.schedule .* queue "mail"$/m);
   for (const format of ['name', 'kafka']) {
@@ -173,9 +176,10 @@ test('a part of a queue is deleted with a warning, and the queue is incomplete u
     assert.deepEqual((await ApiClient.of(cluster).get<{ missingTopics?: string[] }>('/queues/images')).missingTopics, [
       'images.schedule',
     ]);
+    return true;
   });
   await succeed('queue create images');
-  await retryUntil('the repair', async () => assert.match((await succeed('queue status images')).stdout, / active$/m));
+  await retryUntil('the repair', async () => / active$/m.test((await succeed('queue status images')).stdout));
 });
 
 test('deleting a queue warns only about other dependents, whose names stay text', async () => {
