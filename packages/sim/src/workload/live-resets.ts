@@ -8,7 +8,7 @@
  *
  * One task takes all steps in turn, so that their order is known. A request that fails may still be applied later, so each round
  * has its own group, and ends at such a failure. The checks apply only to responses from the coordinator that the
- * newest metadata names.
+ * newest metadata names. The protection ends at a wall-clock time, so a coordinator whose clock is minutes ahead is exempt.
  */
 import { sometimes } from '@jackdaw/base';
 import { apis, commitOffsets, KafkaError, resetLiveOffsets, type Cluster, type CommitMember } from '@jackdaw/client';
@@ -24,6 +24,8 @@ import { openProducer } from './transactors.ts';
 const pauseMs = 50;
 const rebalanceTimeoutMs = 1_000;
 const maxHeartbeats = 20;
+/** Somewhat less than the five minutes for which an offset is protected. */
+const maxClockLeadMs = 4 * 60_000;
 
 export class LiveResets implements Check {
   readonly name = 'LiveResets';
@@ -64,6 +66,8 @@ class Round {
   readonly #about: WatchedPartition;
   readonly #clusters: Cluster[] = [];
   #memberCount = 0;
+  /** The wall-clock offset of the coordinator that received the reset. */
+  #resetClockOffsetMs = 0;
 
   constructor(context: WorkloadContext, client: SimClient, groupId: string, report: Report) {
     this.#context = context;
@@ -100,7 +104,11 @@ class Round {
       return this.#expect(owner, 500, 'ResetHolds');
     }
     let seeker = owner;
-    if (step === 'progress') await this.#commit(owner, 510, prng.chance(0.5));
+    if (step === 'progress') {
+      await this.#commit(owner, 510, prng.chance(0.5));
+      // A transaction's offset counts as progress only once its marker has arrived, for which the fetch waits.
+      await this.#expect(owner, 510, 'SeekIsStored');
+    }
     if (step === 'new process') {
       await this.#heartbeat(owner, -1);
       seeker = await this.#join(await this.#connect());
@@ -147,7 +155,12 @@ class Round {
     await resetLiveOffsets(cluster, this.#groupId, [change], { uncommitted: 'earliest' }).catch((error: unknown) => {
       throw error instanceof Error && error.name === 'OffsetChangeError' ? new KafkaError(ErrorCode.POLICY_VIOLATION) : error;
     });
+    this.#resetClockOffsetMs = this.#clockOffsetOf(await cluster.coordinatorOf('group', this.#groupId));
     await this.#client.sleep(this.#client.prng.between(0, pauseMs));
+  }
+
+  #clockOffsetOf(nodeId: number): number {
+    return this.#context.cluster.node(nodeId).clockFault.wallOffsetMs;
   }
 
   /** Joins with the KIP-848 protocol, and waits for the topic's partitions if the member subscribes to it. */
@@ -202,6 +215,8 @@ class Round {
     // A member's session may have expired, and the coordinator would then have answered as it does to a tool.
     await this.#heartbeat(member, member.generationId);
     if (this.#coordination()?.nodeId !== nodeId) throw new KafkaError(ErrorCode.NOT_COORDINATOR);
+    // The round cannot go on, because its later steps rely on the protection.
+    if (this.#clockOffsetOf(nodeId) - this.#resetClockOffsetMs > maxClockLeadMs) throw new KafkaError(ErrorCode.NOT_COORDINATOR);
     if (offset !== expected) this.#report(check, `${this.#groupId} resumes at ${offset} instead of ${expected}`);
   }
 }
