@@ -17,16 +17,19 @@ import { describeDivergence } from '../core/quorum/divergence.ts';
 import { ForeignQuorumCheck } from '../core/quorum/foreign-quorum.ts';
 import { generationOf } from '../core/quorum/generation.ts';
 import { lostMajorityProblem } from '../core/quorum/missing-metadata.ts';
+import { pingNode } from '../core/quorum/ping-node.ts';
+import { rpcAddressOf } from '../core/quorum/rpc-address.ts';
 import { withCheckedPeers } from '../runtime/rpc/checked-peers.ts';
 import { highWatermark } from '../core/storage/maintenance.ts';
 import { NodeEnvironment } from './environment.ts';
+import { isNeededForClients } from './needed-for-clients.ts';
 import { ReadinessDelay } from './readiness-delay.ts';
 import { memoryWarningsOf } from '../runtime/platform/broker-limits.ts';
 import { NodeParts } from './parts.ts';
 import type { PortsOptions } from './ports.ts';
 import type { PingRequestMessage } from '../runtime/rpc/messages.ts';
 import { settledNode } from './settled-node.ts';
-import { settledReport, withoutTopics } from './health/settled-report.ts';
+import { settledReport, withoutTopics, type SettledReport } from './health/settled-report.ts';
 import { ShutdownWatch } from './shutdown-watch.ts';
 import type { Broker, StartOptions } from './started-broker.ts';
 import { openStorage } from './storage.ts';
@@ -37,6 +40,8 @@ export type { Broker, StartOptions } from './started-broker.ts';
 const controlledShutdownMs = 10_000;
 /** How often a slow stop logs what it is waiting for. */
 const stopReminderMs = 5_000;
+/** Below the timeout of the Helm chart's readiness probe. */
+const readinessPingTimeoutMs = 2_000;
 
 /**
  * Starts a node. Rejects with a user-facing message if a directory is locked or belongs to another cluster, a port is in use,
@@ -326,9 +331,9 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     }
     return missingMetadata === null ? report : { ...report, isOk: false, reasons: [missingMetadata, ...report.reasons] };
   };
-  const isSettled = async (): Promise<HealthReport> => {
+  const isSettled = async (): Promise<SettledReport> => {
     const ready = isReady();
-    if (!ready.isOk) return withoutTopics(ready);
+    if (!ready.isOk) return { ...withoutTopics(ready), isCaughtUp: false };
     const survey = await parts.monitor.survey();
     const input = {
       survey,
@@ -353,6 +358,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
       ...core.controllerService.handlePing(request),
       ...(request.wantsDiskProbe === true && request.clusterId === services.clusterId() && environment.diskProbe.probe()),
       ...(request.wantsHealthReport === true && request.clusterId === services.clusterId() && { healthReport: encodedReport() }),
+      ...(request.wantsReadiness === true && { readiness: settling.readiness(isReady()) }),
     }),
     fetch: replica.replication.handleFetch,
     peerLink: peerService.handleLink,
@@ -371,10 +377,27 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     },
     admin: metrics && {
       metrics,
-      isReady: () => settling.report(isReady(), isSettled),
+      isReady: () => settling.report(isReady(), { settled: isSettled, isNeededForClients: () => checkNeedForClients(parts) }),
       isStarted: () => health.started(),
       isSettled,
       applications: consoleCore.application === null ? [] : [consoleCore.application],
     },
   };
+}
+
+function checkNeedForClients({ core, services, environment }: NodeParts): Promise<boolean> {
+  const { config, platform } = environment;
+  const { image } = core.metadata;
+  const clusterId = services.clusterId();
+  return isNeededForClients({
+    nodeId: config.nodeId,
+    clusterId,
+    brokers: image.brokers,
+    wallMs: platform.clock.wallMs(),
+    ping: async (id) => {
+      const address = rpcAddressOf(image, id, config.controllerListener.name);
+      const request = { clusterId, wantsReadiness: true, timeoutMs: readinessPingTimeoutMs };
+      return address === undefined ? 'failed' : await pingNode(platform.rpc, address, request);
+    },
+  });
 }

@@ -91,6 +91,8 @@ replica.lag.time.max.ms long 30000 >=1 ro high
 const topics = `
 auto.create.topics.enable boolean true - ro high
   Whether a Metadata request for an unknown topic creates it.
+jackdaw.rack.warning string null - ro low
+  Set by the Helm chart to report a pod without a zone.
 jackdaw.volume.warning string null - ro low
   Set by the container image to report an unused volume.
 jackdaw.create.topics string null - ro low
@@ -301,7 +303,7 @@ jackdaw.machine string null @machine ro medium
   Replicas are spread over racks and then over machines. Takes effect at jackdaw.version 3.
 jackdaw.ready.settled.timeout.ms int 0 >=0 ro medium
   How long /health/ready waits after startup for /health/settled to succeed. This keeps an orchestrator from restarting the next
-  broker too early. 0 disables the wait.
+  broker too early. If no broker is ready, one that has caught up stops waiting. 0 disables the wait.
 jackdaw.handover.timeout.ms int 20000 >=5000 cluster medium
   How long a stopping broker, or a planned leader change, may take to hand unreplicated acks=1 records to the new leader. Whatever
   stops the broker must allow at least 10 seconds more, so that it can close its logs.

@@ -91,6 +91,7 @@ const own = new Set([
   'jackdaw.memory.bytes',
   'jackdaw.plaintext.brokers.allowed',
   'jackdaw.protected.default',
+  'jackdaw.rack.warning',
   'jackdaw.ready.settled.timeout.ms',
   'jackdaw.replication.transport',
   'jackdaw.sasl.oauthbearer.allow.unsigned',

@@ -9,6 +9,7 @@ import { rpcMethods } from '../../runtime/rpc/services.ts';
 
 export interface PingOptions {
   readonly wantsHealthReport?: boolean;
+  readonly wantsReadiness?: boolean;
   /** The caller's cluster id, or '' if it has none yet. The incarnation id is returned only to callers that send one. */
   readonly clusterId: string;
   readonly timeoutMs: number;

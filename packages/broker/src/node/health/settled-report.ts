@@ -9,7 +9,7 @@
  */
 import type { NodeId, Slices } from '@jackdaw/base';
 import { assessHealth, countPartition, noPartitionProblems, type FindingKind, type HealthSurvey } from '@jackdaw/client';
-import { effectiveMinIsr, hasVoterToSpare, restartVerdict, votersThatSpareOne, type MetadataImage } from '@jackdaw/metadata';
+import { effectiveMinIsr, hasVoterToSpare, noLeader, restartVerdict, votersThatSpareOne, type MetadataImage } from '@jackdaw/metadata';
 import type { HealthReport } from '../../web/observability/admin-server.ts';
 
 export interface SettledInput {
@@ -27,17 +27,22 @@ export interface SettledInput {
   readonly unreachedBy: readonly NodeId[];
 }
 
+export interface SettledReport extends HealthReport {
+  /** Whether this broker has current metadata, and is in sync with every leader of its partitions. */
+  readonly isCaughtUp: boolean;
+}
+
 /** The findings that can explain why a restart must wait. All others are only warnings: a restart may be their cure. */
 const causeKinds: ReadonlySet<FindingKind> = new Set(['sick_broker', 'unreachable', 'stale_metadata', 'voter_down']);
 
 const partitionsPerClockCheck = 128;
 
-export async function settledReport(input: SettledInput, slices: Slices): Promise<HealthReport> {
+export async function settledReport(input: SettledInput, slices: Slices): Promise<SettledReport> {
   const { ready, image, nodeId, survey } = input;
-  if (!ready.isOk) return withoutTopics(ready);
+  if (!ready.isOk) return { ...withoutTopics(ready), isCaughtUp: false };
   const faulty = survey.sickBrokers.filter(({ reason }) => reason !== 'operator').map(({ brokerId }) => brokerId);
   const sick = new Set([...faulty, ...survey.silentNodes, ...survey.staleNodes]);
-  const { behind, atRisk, interrupted, ...partitions } = await classifyPartitions(input, sick, slices);
+  const { behind, behindLeader, atRisk, interrupted, ...partitions } = await classifyPartitions(input, sick, slices);
   // An operator's verdict survives restarts, so waiting for this broker to join the ISRs would never end.
   const isKeptOut = image.brokers.get(nodeId)?.sideline?.reason === 'operator';
   const reasons = [
@@ -57,7 +62,7 @@ export async function settledReport(input: SettledInput, slices: Slices): Promis
   for (const { kind, problem, remedy } of assessHealth({ ...survey, partitions })) {
     (!isOk && causeKinds.has(kind) ? causes : warnings).push(`${problem}; ${remedy}`);
   }
-  return { isOk, reasons: [...causes, ...reasons], warnings };
+  return { isOk, reasons: [...causes, ...reasons], warnings, isCaughtUp: survey.hasController && behindLeader === 0 };
 }
 
 /** The warnings of the readiness report come from the features, and may name topics. */
@@ -66,7 +71,7 @@ export function withoutTopics(ready: HealthReport): HealthReport {
   return count === 0 ? ready : { ...ready, warnings: [`this broker has ${count} warning(s), which /health/ready lists`] };
 }
 
-type PartitionCounts = Record<'behind' | 'atRisk' | 'interrupted' | 'offline' | 'underReplicated' | 'underMinIsr', number>;
+type PartitionCounts = Record<'behind' | 'behindLeader' | 'atRisk' | 'interrupted' | 'offline' | 'underReplicated' | 'underMinIsr', number>;
 
 /** Classifies all partitions in one time-sliced pass, because it runs every few seconds on up to tens of thousands. */
 async function classifyPartitions(
@@ -75,18 +80,21 @@ async function classifyPartitions(
   slices: Slices,
 ): Promise<PartitionCounts> {
   let count = 0;
-  const found = { behind: 0, atRisk: 0, interrupted: 0, ...noPartitionProblems };
+  const found = { behind: 0, behindLeader: 0, atRisk: 0, interrupted: 0, ...noPartitionProblems };
   const isAnother = (id: NodeId): boolean => id !== nodeId;
   for (const { name, partitions } of image.topicsById.values()) {
     const configured = minIsrOf(name);
     for (const registration of partitions.values()) {
       if (++count % partitionsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
-      const { replicas, addingReplicas, isr } = registration;
+      const { replicas, addingReplicas, isr, leader } = registration;
       const replicaCount = replicas.length - addingReplicas.length;
       const verdict = restartVerdict({ replicaCount, isr, minIsr: effectiveMinIsr(configured, registration) }, isAnother, sick);
       if (verdict !== 'spared') found[verdict]++;
       // Do not wait for a replica that a reassignment is still adding, which may take hours.
-      if (!isr.includes(nodeId) && replicas.includes(nodeId) && !addingReplicas.includes(nodeId)) found.behind++;
+      if (!isr.includes(nodeId) && replicas.includes(nodeId) && !addingReplicas.includes(nodeId)) {
+        found.behind++;
+        if (leader !== noLeader) found.behindLeader++;
+      }
       countPartition(found, registration, configured);
     }
   }

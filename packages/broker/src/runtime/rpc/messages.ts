@@ -27,8 +27,12 @@ export interface ControllerResponseMessage {
 export interface PingRequestMessage {
   wantsDiskProbe?: boolean;
   wantsHealthReport?: boolean;
+  wantsReadiness?: boolean;
   clusterId: string;
 }
+
+/** A `delayed` broker serves and has caught up, but fails /health/ready until the cluster has settled. */
+export type Readiness = 'ready' | 'delayed' | 'unready';
 
 export interface PingResponseMessage {
   clusterId: string;
@@ -48,6 +52,8 @@ export interface PingResponseMessage {
   stalledMs?: number;
   /** The body of a DescribeHealth v0 response. Absent or empty before release 0.7.0. */
   healthReport?: Uint8Array;
+  /** Absent or empty before release 0.8.0. */
+  readiness?: Readiness | '';
 }
 
 /** One node's view of the quorum. */

@@ -10,7 +10,7 @@ const ready = { isOk: true, reasons: [] };
 
 /** Builds the report for topic `t`. Partitions have three replicas unless specified. */
 function report(
-  partitions: { isr: number[]; replicas?: number[]; addingReplicas?: number[] }[],
+  partitions: { isr: number[]; replicas?: number[]; addingReplicas?: number[]; leader?: number }[],
   { survey = {}, ...more }: Record<string, unknown> = {},
   sideline: Sideline | null = null,
 ) {
@@ -60,6 +60,13 @@ test('replicas being added are ignored, and single-replica partitions cause only
   ]);
   assert.equal(isOk, true);
   assert.deepEqual(warnings, ['1 partition(s) interrupted whenever a broker that hosts them restarts']);
+});
+
+test('a broker has caught up when it is in sync with every leader, even if another broker is down', async () => {
+  const isCaughtUp = async (...input: Parameters<typeof report>) => (await report(...input)).isCaughtUp;
+  assert.equal(await isCaughtUp([{ isr: [1, 2] }, { isr: [3], leader: -1 }], { unreachedVoterIds: [3] }), true);
+  assert.equal(await isCaughtUp([{ isr: [2, 3], leader: 2 }]), false);
+  assert.equal(await isCaughtUp([{ isr: [1, 2] }], { survey: { hasController: false } }), false);
 });
 
 test("the features' warnings are only counted, because they may name topics", async () => {

@@ -208,7 +208,7 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
     warnings: [
       ...(risk === null ? [] : [risk]),
       ...(described.brokers.length === 1 && [...settings.values()].some(reliesOnZooKeeper) ? [zooKeeperWarning] : []),
-      ...volumeWarnings(settings),
+      ...deploymentWarnings(settings),
       ...(accepted.includes('machine') ? [] : sharedMachineWarnings(replicasSharingMachine, votersSharingMachine)),
       ...failureRisks.map(failureRiskText),
       ...(nearLimits ?? []).map(nearLimitWarning),
@@ -272,15 +272,20 @@ function isOn(value = ''): boolean {
 
 /** Reads the settings that the checks need. Returns none if the user is not authorized to describe configs. */
 function readSettings(cluster: Cluster): Promise<SettingsByBroker> {
-  const keys = [...permissiveSettings.keys(), ...discoveryKeys, balanceKeys.drain, acceptedRisksKey, 'jackdaw.volume.warning'];
+  const keys = [...permissiveSettings.keys(), ...discoveryKeys, balanceKeys.drain, acceptedRisksKey, ...warningKeys];
   return settingsOfBrokers(cluster, keys).catch(() => new Map());
 }
 
-function volumeWarnings(byBroker: SettingsByBroker): string[] {
-  return [...byBroker].flatMap(([id, settings]) => {
-    const warning = settings.get('jackdaw.volume.warning');
-    return warning ? [`broker ${id}: ${warning}`] : [];
-  });
+/** The configs through which the container image and the Helm chart report a problem that a broker cannot see. */
+const warningKeys = ['jackdaw.volume.warning', 'jackdaw.rack.warning'];
+
+function deploymentWarnings(byBroker: SettingsByBroker): string[] {
+  return [...byBroker].flatMap(([id, settings]) =>
+    warningKeys.flatMap((key) => {
+      const warning = settings.get(key);
+      return warning ? [`broker ${id}: ${warning}`] : [];
+    }),
+  );
 }
 
 /** Finds the enabled settings that relax security. */
