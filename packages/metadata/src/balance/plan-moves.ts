@@ -2,8 +2,8 @@
  * The reassignment planner: a pure function from the current replica placement to a list of moves.
  *
  * Required moves come first (leaving brokers, missing replicas, the spread over racks and then machines). Then `filling` brokers
- * get their share of replicas, bytes and leaders. Each step runs until no move improves it, so replanning after a completed plan
- * yields no moves. No step undoes an earlier step's progress, so planning terminates.
+ * get their share of replicas, bytes and leaders, and each topic's leaders are spread. Each step runs until no move improves it,
+ * so replanning after a completed plan yields no moves. No step undoes an earlier step's progress, so planning terminates.
  *
  * Lanes (`topology.ts`) influence which replicas move and where to, but nothing is copied only to put it in its lane.
  */
@@ -14,6 +14,7 @@ import { replaceReplicas, separateMachines, separateRacks } from './replace-repl
 import { spreadBytes } from './spread-bytes.ts';
 import { spreadLeaders } from './spread-leaders.ts';
 import { spreadReplicas } from './spread-replicas.ts';
+import { spreadTopicLeaders } from './spread-topic-leaders.ts';
 import { finish, type Steps } from '../steps.ts';
 import { WorkingLayout, type WorkingPartition, type WorkingTopic } from './working-layout.ts';
 
@@ -32,7 +33,8 @@ export function* planInSteps(layout: Layout): Steps<PlannedMove[]> {
       isChanged = (yield* step(working)) || isChanged;
     }
   }
-  yield* spreadLeaders(working);
+  do yield* spreadLeaders(working);
+  while (yield* spreadTopicLeaders(working));
   return yield* difference(working);
 }
 

@@ -5,13 +5,18 @@
  */
 
 import type { Steps } from '../steps.ts';
-import { gainOf, leastGain, takesReplicas, type WorkingLayout, type WorkingPartition } from './working-layout.ts';
+import { gainOf, leastGain, takesReplicas, type ReplicaMove, type WorkingLayout, type WorkingPartition } from './working-layout.ts';
 
 /** Only the brokers that `mayGainLeaders` accepts gain leaders, except in partitions that the plan already moves. */
 export function* spreadLeaders(layout: WorkingLayout): Steps<void> {
   do {
     while (yield* sweep(layout));
   } while (yield* shiftAlongChain(layout));
+}
+
+/** Whether `to` may lead one partition more and `from` one fewer, without making the totals less even. */
+export function canShiftLeader(layout: WorkingLayout, { from, to }: ReplicaMove): boolean {
+  return mayGainLeaders(layout, to) && leaderGain(layout, from, to) > -leastGain;
 }
 
 function* sweep(layout: WorkingLayout): Steps<boolean> {
