@@ -24,7 +24,7 @@ TEXT
   helm template jackdaw "$chart" --namespace placeholder --no-hooks \
     --set 'extraEnv[0].name=POD_NAMESPACE,extraEnv[0].valueFrom.fieldRef.fieldPath=metadata.namespace' |
     sed '/^# Source: /d; /helm.sh\/chart/d; s/managed-by: Helm/managed-by: kubectl/; /^  namespace: /d; s/ *$//
-      /domain=/s/placeholder/$POD_NAMESPACE/; s/placeholder/${env:POD_NAMESPACE}/' | cat -s
+      /domain=/s/placeholder/$POD_NAMESPACE/; s/placeholder/${env:POD_NAMESPACE}/g' | cat -s
 }
 
 if [[ ${1:-} == --write ]]; then

@@ -11,6 +11,8 @@ interface Pod {
   readonly metadata: { readonly labels: Labels };
   readonly spec: {
     readonly securityContext: Readonly<Record<string, unknown>>;
+    readonly affinity?: object;
+    readonly topologySpreadConstraints?: readonly { readonly topologyKey: string }[];
     readonly containers: readonly { readonly image: string; readonly resources?: object }[];
   };
 }
@@ -71,6 +73,7 @@ const rejected: readonly (readonly [values: string, message: RegExp])[] = [
   ['extraEnv: [{ name: KAFKA_SASL_ENABLED_MECHANISMS, value: PLAIN }]', /set sasl.enabled.mechanisms in config/],
   ['extraVolumes: [{ name: data, emptyDir: {} }]', /the chart uses that name/],
   ['extraVolumeMounts: [{ name: other, mountPath: /var/lib/jackdaw }]', /the chart mounts a volume there/],
+  ['restoreMode: true\npersistence: { enabled: false }', /persistence is disabled/],
   ['topics: [{ name: orders, replicationFactor: 4 }]', /replicationFactor 4, but replicaCount is 3/],
 ];
 
@@ -180,6 +183,61 @@ test('on OpenShift, no pod has a user or group ID', async () => {
   }
 });
 
+const labelSelector = { matchLabels: { 'app.kubernetes.io/instance': 'demo', 'app.kubernetes.io/name': 'jackdaw' } };
+const nodeTerm = { labelSelector, topologyKey: 'kubernetes.io/hostname' };
+const otherNode = { weight: 100, podAffinityTerm: nodeTerm };
+const otherZone = { weight: 100, podAffinityTerm: { labelSelector, topologyKey: 'topology.kubernetes.io/zone' } };
+
+test('by default, brokers prefer other nodes and zones, and no constraint depends on a zone label', async () => {
+  const { spec } = await brokerPod('{}');
+  assert.deepEqual(spec.affinity, {
+    podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [otherNode, otherZone] },
+  });
+  assert.deepEqual(spec.topologySpreadConstraints, [{ ...nodeTerm, maxSkew: 1, whenUnsatisfiable: 'ScheduleAnyway' }]);
+});
+
+test("the user's affinity and constraints are kept, also with requireSeparateNodes", async () => {
+  const term = { topologyKey: 'pool', labelSelector: { matchLabels: { app: 'database' } } };
+  const preferred = { weight: 1, podAffinityTerm: term };
+  const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term] };
+  const podAntiAffinity = { ...podAffinity, preferredDuringSchedulingIgnoredDuringExecution: [preferred] };
+  const topologySpreadConstraints = [{ maxSkew: 2, topologyKey: 'pool', whenUnsatisfiable: 'DoNotSchedule' }];
+  const values = { affinity: { podAffinity, podAntiAffinity }, topologySpreadConstraints, requireSeparateNodes: true };
+  const { spec } = await brokerPod(JSON.stringify(values));
+  assert.deepEqual(spec.affinity, {
+    podAffinity,
+    podAntiAffinity: {
+      requiredDuringSchedulingIgnoredDuringExecution: [term, nodeTerm],
+      preferredDuringSchedulingIgnoredDuringExecution: [preferred, otherNode],
+    },
+  });
+  assert.deepEqual(spec.topologySpreadConstraints, topologySpreadConstraints);
+});
+
+test("values that the last release's chart lacked have their defaults, as --reuse-values needs", async () => {
+  assert.deepEqual(await render('requireSeparateNodes: null\nrestoreMode: null'), await render('{}'));
+});
+
+test("the pods' CLI knows the service and the first brokers", async () => {
+  const [servers = ''] = find(await render('{}'), 'ConfigMap').data?.['cluster.properties']?.split('\n') ?? [];
+  const hosts = ['demo-jackdaw', ...[0, 1, 2].map((id) => `demo-jackdaw-${id}.demo-jackdaw-brokers`)];
+  assert.equal(servers, `bootstrap.servers=${hosts.map((host) => `${host}.events.svc.cluster.local:9092`).join(',')}`);
+});
+
+test('only with rack.enabled does a broker report a missing zone', async () => {
+  const startOf = async (values: string): Promise<string> => find(await render(values), 'ConfigMap').data?.['start.sh'] ?? '';
+  assert.match(await startOf('rack: { enabled: true }'), /jackdaw\.rack\.warning/);
+  assert.doesNotMatch(await startOf('{}'), /jackdaw\.rack\.warning/);
+});
+
+test('in restoreMode, no broker starts, no job waits for one, and uninstalling keeps the volumes', async () => {
+  const manifests = await render('restoreMode: true\npersistence: { whenDeleted: Delete }');
+  const statefulSet = JSON.stringify(find(manifests, 'StatefulSet'));
+  assert.doesNotMatch(statefulSet, /start\.sh|Probe/);
+  assert.match(statefulSet, /"whenDeleted":"Retain"/);
+  assert.ok(!manifests.some(({ metadata }) => metadata.name.endsWith('-setup')));
+});
+
 test('long release names that differ only at the end get different objects', async () => {
   const nameOf = async (suffix: string): Promise<string> =>
     find(await render('{}', `platform-eventstreaming-production-eu-west-1${suffix}`), 'StatefulSet').metadata.name;
@@ -267,6 +325,10 @@ test("the PrometheusRule has the plain alerts, restricted to the job of the rele
 async function render(values: string, release = 'demo'): Promise<Manifest[]> {
   const output = await run('helm', ['template', release, chart, '-n', 'events', '-f', '-'], values);
   return parseAllDocuments(output).flatMap((document) => (document.toJS() ?? []) as Manifest | []);
+}
+
+async function brokerPod(values: string): Promise<Pod> {
+  return (find(await render(values), 'StatefulSet').spec as { template: Pod }).template;
 }
 
 function find(manifests: readonly Manifest[], kind: string): Manifest {

@@ -104,6 +104,9 @@ scaleDown:
 # token in the rejection, which is valid for one restart.
 allowUnsafeRestart: ''
 
+# Installs pods that run no broker, so that you can restore a backup into their volumes. See docs/operate/kubernetes.md.
+restoreMode: false
+
 # Topics and users to create on each install and upgrade. Existing ones are never changed or deleted.
 topics: []
 #  - name: orders
@@ -123,6 +126,7 @@ podDisruptionBudget:
 
 rack:
   # Uses the pod label topology.kubernetes.io/zone as the rack. Pods have this label since Kubernetes 1.35.
+  # If you enable it later, run `jackdaw cluster balance --now` afterwards to move the replicas.
   enabled: false
 
 metrics:
@@ -228,8 +232,11 @@ podLabels: {}
 priorityClassName: ''
 nodeSelector: {}
 tolerations: []
+# Brokers prefer different nodes, and share one if no other has room. With this, such a pod waits for a node of its own instead.
+requireSeparateNodes: false
+# The chart adds its own pod anti-affinity to this.
 affinity: {}
-# By default, brokers are spread across nodes and zones where possible.
+# Your own constraints replace the chart's preference for different zones.
 topologySpreadConstraints: []
 terminationGracePeriodSeconds: 60
 extraEnv: []

@@ -24,15 +24,15 @@ export async function resize(trial: Trial): Promise<void> {
   await trial.rejected('4 to 3 with a topic that needs 4', /NOT_ENOUGH_BROKERS/, () => release.startUpgrade({ replicaCount: 3 }));
   await release.jackdaw('topic', 'delete', 'wide', '--yes');
 
-  // Existing clients do not need the service, but the check does.
-  const select = (name: string): Promise<string> =>
-    release.kubectl('patch', 'service', release.name, '-p', `{"spec":{"selector":{"unreachable":${name}}}}`);
+  const profile = await release.kubectl('get', 'configmap', release.name, '-o', 'jsonpath={.data.cluster\\.properties}');
+  const setProfile = (text: string): Promise<string> =>
+    release.kubectl('patch', 'configmap', release.name, '-p', JSON.stringify({ data: { 'cluster.properties': text } }));
   await trial.rejected('4 to 3 while the check cannot connect', /the cluster does not respond/, async () => {
-    await select('"yes"');
+    await setProfile(profile.replaceAll(':9092', ':1').replace(/=[^,]*,/, '='));
     try {
       await release.startUpgrade({ replicaCount: 3 });
     } finally {
-      await select('null');
+      await setProfile(profile);
     }
   });
 

@@ -7,3 +7,4 @@ affinity:
         labelSelector: { matchLabels: { app.kubernetes.io/name: jackdaw } }
 priorityClassName: system-cluster-critical
 rack: { enabled: true }
+requireSeparateNodes: true

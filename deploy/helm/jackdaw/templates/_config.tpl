@@ -206,10 +206,15 @@ azure.workload.identity/use: "true"
 {{- end -}}
 {{- end -}}
 
-{{/* A client config for the CLI in the pods. Takes `root` and `user`. */}}
+{{/*
+A client config for the CLI in the pods. Takes `root` and `user`. It also names the first pods, because the service may lead only to a
+dead node, or have no ready pod.
+*/}}
 {{- define "jackdaw.profile" -}}
 {{- $protocol := .root.Values.listeners.client.protocol -}}
-bootstrap.servers={{ include "jackdaw.host" .root }}:9092
+{{- $root := .root -}}
+bootstrap.servers={{ include "jackdaw.host" $root }}:9092
+{{- range until (min 3 (int $root.Values.voters) | int) }},{{ include "jackdaw.fullname" $root }}-{{ . }}.{{ include "jackdaw.domain" $root }}:9092{{ end }}
 security.protocol={{ $protocol }}
 {{- if hasPrefix "SASL_" $protocol }}
 sasl.mechanism=SCRAM-SHA-512

@@ -148,6 +148,7 @@ env -i PATH="$PATH" jackdaw -q server check-config --data-dir /var/lib/jackdaw -
 {{- end }}
 
 installed_replicas=0 installed_voters=0 installed_pods=pods-unknown installed_links='' installed_storage=''
+installed_separate_nodes=false installed_restore_mode=false
 if [ -f /etc/jackdaw/installed.sh ]; then
   . /etc/jackdaw/installed.sh
 elif [ -f /etc/jackdaw/start.sh ]; then
@@ -159,6 +160,8 @@ elif [ -f /etc/jackdaw/start.sh ]; then
     *) installed_links=certificates ;;
   esac
 fi
+[ ! -f /etc/jackdaw/start.sh ] || [ "$installed_restore_mode" = {{ not (empty .Values.restoreMode) }} ] ||
+  reject 'restoreMode can be set only by an installation. See "Restore a backup" in docs/operate/kubernetes.md.'
 {{- if .isRollback }}
 
 storage={{ include "jackdaw.shellQuote" (include "jackdaw.storage" .) }}
@@ -193,10 +196,21 @@ describe() {
   quorum=$(jackdaw quorum status -o kafka --timeout 10s) && brokers=$(jackdaw broker list -o name) &&
     states=$(jackdaw broker list) && topics=$(jackdaw topic list -o name)
 }
+{{- if and .Release.IsInstall (not .isRollback) }}
+# DNS caches may still have the pods of a release that was just uninstalled.
+if [ ! -f /etc/jackdaw/start.sh ]; then
+  echo 'This is a new installation, so topics and restarts are not checked.'
+  exit 0
+fi
+{{- end }}
 if ! connect || ! describe; then
   if [ "$installed_replicas" -gt {{ $count }} ] || getent hosts {{ $name }}-{{ $count }}.{{ include "jackdaw.domain" . }} > /dev/null; then
     reject 'the cluster does not respond, so the brokers to be removed may have replicas. Repair it before you lower replicaCount.'
   fi
+  {{- if and .Values.requireSeparateNodes (not .isRollback) }}
+  [ "$installed_separate_nodes" = true ] ||
+    reject 'the cluster does not respond, so brokers may share a node. Repair it before you set requireSeparateNodes.'
+  {{- end }}
   echo 'The cluster is down, or does not accept the login, so topics and restarts are not checked.'
   exit 0
 fi
@@ -211,6 +225,19 @@ for id in $(echo "$quorum" | grep ^CurrentVoters | grep -o '"id": [0-9]*' | cut 
   [ "$id" -lt {{ $voters }} ] || [ "$installed_voters" -le {{ $voters }} ] ||
     reject "voters cannot be lowered from $installed_voters to {{ $voters }}."
 done
+{{- if .Values.requireSeparateNodes }}
+
+# A pod whose volume is bound to another broker's node could never be scheduled again.
+if [ "$installed_separate_nodes" != true ]; then
+  placed=$(jackdaw broker list -o json)
+  shared=$(echo "$placed" | node -p '
+    const nodes = JSON.parse(fs.readFileSync(0)).filter(({ id }) => id < {{ $count }}).map(({ machine }) => machine);
+    [...new Set(nodes.filter((node, i) => node === null || nodes.indexOf(node) < i))].map(String).join(", ")')
+  [ "$shared" != null ] || reject "the brokers' nodes are unknown. Run \`jackdaw cluster features upgrade\` before you set requireSeparateNodes."
+  [ -z "$shared" ] || reject "requireSeparateNodes could leave a pod without a node, because several brokers run on $shared." \
+    'Move them first. See "Spread the brokers" in docs/operate/kubernetes.md.'
+fi
+{{- end }}
 {{- with .Values.topics }}
 
 # The replication factor is 1 here, because this upgrade may add the brokers that a topic needs.

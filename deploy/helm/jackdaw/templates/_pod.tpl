@@ -3,6 +3,26 @@
 {{ include "jackdaw.pod" . | fromYaml | toJson | sha256sum | trunc 12 | printf "pods-%s" }}
 {{- end -}}
 
+{{/*
+The value `affinity`, plus the terms that keep the brokers apart. By default they are only preferences, because a pod whose volume is
+bound to another broker's node must still be scheduled.
+*/}}
+{{- define "jackdaw.affinity" -}}
+{{- $affinity := deepCopy (.Values.affinity | default dict) -}}
+{{- $apart := $affinity.podAntiAffinity | default dict -}}
+{{- $brokers := dict "matchLabels" (include "jackdaw.selector" . | fromYaml) -}}
+{{- $node := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $brokers -}}
+{{- $preferred := append ($apart.preferredDuringSchedulingIgnoredDuringExecution | default list) (dict "weight" 100 "podAffinityTerm" $node) -}}
+{{- if not .Values.topologySpreadConstraints -}}
+{{- $preferred = append $preferred (dict "weight" 100 "podAffinityTerm" (dict "topologyKey" "topology.kubernetes.io/zone" "labelSelector" $brokers)) -}}
+{{- end -}}
+{{- $_ := set $apart "preferredDuringSchedulingIgnoredDuringExecution" $preferred -}}
+{{- if .Values.requireSeparateNodes -}}
+{{- $_ := set $apart "requiredDuringSchedulingIgnoredDuringExecution" (append ($apart.requiredDuringSchedulingIgnoredDuringExecution | default list) $node) -}}
+{{- end -}}
+{{- set $affinity "podAntiAffinity" $apart | toYaml -}}
+{{- end -}}
+
 {{/* The brokers' pod template. */}}
 {{- define "jackdaw.pod" -}}
 {{- /* A change to anything that a broker reads at startup must restart it. */}}
@@ -21,27 +41,28 @@ spec:
   {{- with .Values.priorityClassName }}
   priorityClassName: {{ . }}
   {{- end }}
-  {{- with .Values.affinity }}
   affinity:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+    {{- include "jackdaw.affinity" . | nindent 4 }}
   topologySpreadConstraints:
     {{- if .Values.topologySpreadConstraints }}
     {{- toYaml .Values.topologySpreadConstraints | nindent 4 }}
     {{- else }}
-    {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
+    {{- /* The scheduler ignores all constraints for a node that lacks one of their labels, so zones are left to the affinity. */}}
     - maxSkew: 1
-      topologyKey: {{ . }}
+      topologyKey: kubernetes.io/hostname
       whenUnsatisfiable: ScheduleAnyway
       labelSelector:
         matchLabels:
-          {{- include "jackdaw.selector" $ | nindent 10 }}
-    {{- end }}
+          {{- include "jackdaw.selector" . | nindent 10 }}
     {{- end }}
   containers:
     - name: broker
       {{- include "jackdaw.container" . | nindent 6 }}
+      {{- if .Values.restoreMode }}
+      command: [sh, -c, 'trap exit TERM; sleep infinity & wait']
+      {{- else }}
       command: [sh, /etc/jackdaw/start.sh]
+      {{- end }}
       env:
         - name: POD_NAME
           valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -79,6 +100,7 @@ spec:
         {{- if .Values.external.enabled }}
         - { name: external, containerPort: {{ int64 .Values.external.port }} }
         {{- end }}
+      {{- if not .Values.restoreMode }}
       # After a crash, a broker recovers its logs before it responds.
       startupProbe:
         {{- /* The script runs the CLI, which must fit into the memory limit beside the broker. */}}
@@ -100,6 +122,7 @@ spec:
         periodSeconds: 10
         timeoutSeconds: 5
         failureThreshold: 6
+      {{- end }}
       {{- with .Values.resources }}
       resources:
         {{- toYaml . | nindent 8 }}

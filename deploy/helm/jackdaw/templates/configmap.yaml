@@ -1,5 +1,5 @@
-{{- define "jackdaw.start" -}}
-set -eu
+{{/* Appends the options that configure this pod's node to the shell's arguments. */}}
+{{- define "jackdaw.nodeOptions" -}}
 # A broker's ID is its pod's ordinal. The first pods are the voters.
 id=${POD_NAME##*-}
 domain={{ include "jackdaw.domain" . }}
@@ -16,8 +16,21 @@ advertised=$advertised,EXTRA://$POD_NAME.$domain:9094
 {{- if .Values.external.enabled }}
 advertised=$advertised,EXTERNAL://$(sed -n "$((id + 1))p" /etc/jackdaw-external/addresses)
 {{- end }}
-set -- --config /etc/jackdaw/server.properties --node-id "$id" --advertised-listeners "$advertised" \
+set -- "$@" --config /etc/jackdaw/server.properties --node-id "$id" --advertised-listeners "$advertised" \
   --set "controller.quorum.bootstrap.servers=${servers#,}" --set "controller.quorum.auto.join.enable=$is_voter"
+{{- end -}}
+
+{{- define "jackdaw.start" -}}
+set -eu
+{{ include "jackdaw.nodeOptions" . }}
+{{- if .Values.rack.enabled }}
+if [ -z "${JACKDAW_BROKER_RACK:-}" ]; then
+  warning="rack.enabled has no effect, because this pod has no label topology.kubernetes.io/zone."
+  warning="$warning Pods get it from their node since Kubernetes 1.35: label the node $JACKDAW_MACHINE, and restart the pod"
+  echo "warning: $warning" >&2
+  set -- "$@" --set "jackdaw.rack.warning=$warning"
+fi
+{{- end }}
 data=${JACKDAW_LOG_DIRS:-/var/lib/jackdaw}
 if [ ! -e "${data%%,*}/meta.properties" ]; then
   # The container's first process ignores SIGTERM unless it has a handler, which runs only during `wait`.
@@ -35,6 +48,25 @@ if [ ! -e "${data%%,*}/meta.properties" ]; then
   esac
 fi
 exec jackdaw server start "$@"
+{{- end -}}
+
+{{/* Runs `jackdaw restore` for this pod's node. As in a new cluster, the first pod is the first voter, and the others join it. */}}
+{{- define "jackdaw.restore" -}}
+set -eu
+as_node() {
+  {{- include "jackdaw.nodeOptions" . | nindent 2 }}
+  jackdaw "$@"
+}
+data=${JACKDAW_LOG_DIRS:-/var/lib/jackdaw}
+case $* in
+  *--broker-ids*) ;;
+  *) set -- "$@" --broker-ids {{ until (int .Values.replicaCount) | join "," }} ;;
+esac
+case ${POD_NAME##*-}:$* in
+  0:*--dry-run*) ;;
+  0:*) ls "${data%%,*}" 2> /dev/null | grep -qvx lost+found || as_node server format --standalone > /dev/null ;;
+esac
+as_node restore "$@"
 {{- end -}}
 
 {{/*
@@ -66,6 +98,10 @@ data:
     {{- include "jackdaw.properties" . | trim | nindent 4 }}
   start.sh: |
     {{- include "jackdaw.start" . | nindent 4 }}
+  {{- if .Values.restoreMode }}
+  restore.sh: |
+    {{- include "jackdaw.restore" . | nindent 4 }}
+  {{- end }}
   has-started.sh: |
     {{- include "jackdaw.hasStarted" . | nindent 4 }}
   await-voters.mjs: |
@@ -82,6 +118,8 @@ data:
     installed_replicas={{ int .Values.replicaCount }}
     installed_voters={{ int .Values.voters }}
     installed_pods={{ include "jackdaw.podChecksum" . }}
+    installed_separate_nodes={{ not (empty .Values.requireSeparateNodes) }}
+    installed_restore_mode={{ not (empty .Values.restoreMode) }}
     installed_links={{ include "jackdaw.links" . }}
     installed_storage={{ include "jackdaw.shellQuote" (include "jackdaw.storage" .) | indent 4 | trim }}
 {{- if .Values.external.enabled }}

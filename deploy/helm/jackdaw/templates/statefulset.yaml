@@ -18,7 +18,8 @@ spec:
     {{- include "jackdaw.pod" . | nindent 4 }}
   {{- if .Values.persistence.enabled }}
   persistentVolumeClaimRetentionPolicy:
-    whenDeleted: {{ .Values.persistence.whenDeleted }}
+    {{- /* A restore ends with an uninstallation, which must keep the restored volumes. */}}
+    whenDeleted: {{ if .Values.restoreMode }}Retain{{ else }}{{ .Values.persistence.whenDeleted }}{{ end }}
     whenScaled: {{ .Values.persistence.whenScaled }}
   volumeClaimTemplates:
     - {{ include "jackdaw.claim" . | indent 6 | trim }}

@@ -10,6 +10,10 @@
 {{- fail (printf "without persistence, the only voter loses the metadata of all %d brokers when it restarts: set voters=3, or enable persistence" $count) }}
 {{- end }}
 
+{{- if and .Values.restoreMode (not .Values.persistence.enabled) }}
+{{- fail "restoreMode fills the brokers' volumes, but persistence is disabled: enable it" }}
+{{- end }}
+
 {{- /* YAML reads 1.10 as 1.1, and 1.0 as 1. A large whole number is a date or a build number. */}}
 {{- $tag := .Values.image.tag }}
 {{- if and (kindIs "float64" $tag) (or (lt $tag 100.0) (ne (floor $tag) $tag)) }}

@@ -1,0 +1,1 @@
+restoreMode: true
