@@ -166,6 +166,10 @@ suite kubernetes 'Helm operations under write load, on a real single-node Kubern
   deploy/Dockerfile deploy/helm deploy/kubernetes test/kubernetes .ci/kubernetes.sh
 step "Kubernetes: Helm operations" 90 with_docker bash test/kubernetes/run.sh
 
+suite nodes 'drained and lost nodes and a lost zone under write load, on a real Kubernetes with four workers' \
+  deploy/helm test/kubernetes .ci/kubernetes.sh packages/broker/src/node/{readiness-delay,needed-for-clients}.ts
+step "Kubernetes: several nodes" 60 with_docker bash test/kubernetes/run.sh --several-nodes
+
 suite disks 'crashes, failed write-backs and full volumes on real XFS, ext4 and btrfs. Needs root and loop devices' \
   test/disks packages/log/src packages/broker/src/runtime/database
 step "real volumes: XFS" 12 with_mkfs program dist/test/disks/main.js --only xfs --seed $TEST_SEED

@@ -8,11 +8,20 @@ import { retryUntil } from '@jackdaw/harness';
 export const root = resolve(import.meta.dirname, '../../..');
 export const chart = join(root, 'deploy/helm/jackdaw');
 export const timeoutMs = 600_000;
-const timeout = `--timeout=${timeoutMs / 1_000}s`;
+export const timeout = `--timeout=${timeoutMs / 1_000}s`;
 const pollIntervalMs = 2_000;
 const brokerSelector = 'app.kubernetes.io/name=jackdaw';
 
 export type Values = Readonly<Record<string, unknown>>;
+
+/** A part of what `jackdaw cluster health -o json` prints. */
+export interface Health {
+  readonly healthy: boolean;
+  readonly controllerId: number;
+  readonly findings: readonly { readonly problem: string }[];
+  /** The `At risk` lines. */
+  readonly warnings: readonly string[];
+}
 
 /** Small requests, so that several clusters fit on a small machine. */
 const baseValues = ['--set', 'resources.requests.cpu=100m,resources.requests.memory=128Mi'];
@@ -30,7 +39,7 @@ export function run(file: string, args: readonly string[], input = ''): Promise<
 }
 
 /** Like `retryUntil`, but with pauses, because each check starts processes that compete with the brokers. */
-function poll<T>(what: string, check: () => Promise<T | undefined>): Promise<T> {
+export function poll<T>(what: string, check: () => Promise<T | undefined>): Promise<T> {
   return retryUntil(what, () => sleep(pollIntervalMs).then(check), { timeoutMs });
 }
 
@@ -68,7 +77,15 @@ export class Release {
 
   /** Runs the CLI in the first pod. */
   jackdaw(...args: readonly string[]): Promise<string> {
-    return this.kubectl('exec', `${this.name}-0`, '--', 'jackdaw', ...args);
+    return this.jackdawIn(0, ...args);
+  }
+
+  jackdawIn(ordinal: number, ...args: readonly string[]): Promise<string> {
+    return this.kubectl('exec', `${this.name}-${ordinal}`, '--', 'jackdaw', ...args);
+  }
+
+  async health(ordinal = 0): Promise<Health> {
+    return JSON.parse(await this.jackdawIn(ordinal, 'cluster', 'health', '-o', 'json')) as Health;
   }
 
   async install(values: Values, from = chart): Promise<void> {
@@ -76,9 +93,9 @@ export class Release {
     await this.awaitRollout();
   }
 
-  /** Starts an upgrade that keeps the other values. Helm waits only for the hooks. */
-  async startUpgrade(values: Values, ...flags: readonly string[]): Promise<void> {
-    await this.helm('upgrade', [chart, '--reuse-values', '-f', '-', timeout, ...flags], values);
+  /** Starts an upgrade that keeps the other values. Helm waits only for the hooks, and then prints the chart's notes. */
+  startUpgrade(values: Values, ...flags: readonly string[]): Promise<string> {
+    return this.helm('upgrade', [chart, '--reuse-values', '-f', '-', timeout, ...flags], values);
   }
 
   async upgrade(values: Values): Promise<void> {
@@ -146,6 +163,25 @@ export class Release {
     return [...pods.matchAll(/-(\d+) +1\/1/g)].map(([, ordinal]) => Number(ordinal));
   }
 
+  /** Returns the node of each broker, by ordinal. */
+  async nodes(): Promise<string[]> {
+    return (await this.kubectl('get', 'pods', '-l', brokerSelector, '-o', 'jsonpath={.items[*].spec.nodeName}')).split(' ');
+  }
+
+  /** Asks whether the disruption budget allows the pod's eviction, without evicting it. */
+  async mayEvict(ordinal: number): Promise<boolean> {
+    const name = `${this.name}-${ordinal}`;
+    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name }, deleteOptions: { dryRun: ['All'] } };
+    const path = `/api/v1/namespaces/${this.namespace}/pods/${name}/eviction`;
+    try {
+      await run('kubectl', ['create', '--raw', path, '-f', '-'], JSON.stringify(eviction));
+      return true;
+    } catch (error) {
+      if (!String(error).includes('disruption budget')) throw error;
+      return false;
+    }
+  }
+
   /** Stops a broker until its pod is deleted, by giving the pod an image that does not exist. */
   async stopBroker(ordinal: number): Promise<void> {
     const pod = `pod/${this.name}-${ordinal}`;
@@ -163,9 +199,9 @@ export class Release {
   }
 
   /** Deletes a pod with its volume, as after the loss of a node with local disks. */
-  async loseVolume(ordinal: number): Promise<void> {
+  async loseVolume(ordinal: number, ...deleteFlags: readonly string[]): Promise<void> {
     await this.kubectl('delete', 'pvc', `data-${this.name}-${ordinal}`, '--wait=false');
-    await this.kubectl('delete', 'pod', `${this.name}-${ordinal}`);
+    await this.kubectl('delete', 'pod', `${this.name}-${ordinal}`, ...deleteFlags);
     await this.kubectl('wait', `pod/${this.name}-${ordinal}`, '--for=create', timeout);
   }
 

@@ -3,15 +3,20 @@ import assert from 'node:assert/strict';
 import type { ClientOptions } from '@jackdaw/client';
 import { clientSecurity } from '@jackdaw/client/security';
 import { Load, partitionCount, topic, type LoadReport } from './load.ts';
-import type { Release } from './release.ts';
+import type { Health, Release } from './release.ts';
 
 /** The value that makes the chart create the load's topic. */
 export const topics = [{ name: topic, partitions: partitionCount }];
 
 export interface Row extends LoadReport {
   readonly operation: string;
-  /** `online` operations must not make a write wait long. `downtime` is expected where a partition's only replica stops. */
-  readonly kind: 'online' | 'downtime' | 'rejected';
+  /**
+   * `online` operations must not make a write wait long, and a `failover` only for a few seconds. `downtime` is expected where a
+   * partition's only replica, or the quorum, stops.
+   */
+  readonly kind: 'online' | 'failover' | 'downtime' | 'rejected';
+  /** What `cluster health` reported around the operation. */
+  readonly healthNotes: readonly string[];
 }
 
 export interface Listener {
@@ -25,6 +30,7 @@ export class Trial {
   readonly release: Release;
   readonly #load = new Load();
   readonly #onRow: (row: Row) => void;
+  readonly #healthNotes: string[] = [];
 
   constructor(release: Release, onRow: (row: Row) => void) {
     this.release = release;
@@ -39,6 +45,19 @@ export class Trial {
   async online(operation: string, action: () => Promise<unknown>): Promise<void> {
     await action();
     await this.#record(operation, 'online');
+  }
+
+  async failover(operation: string, action: () => Promise<unknown>): Promise<void> {
+    await action();
+    await this.#record(operation, 'failover');
+  }
+
+  /** Adds what health reports in this pod to the next row. */
+  async noteHealth(moment: 'before' | 'during' | 'after', ordinal = 0): Promise<Health> {
+    const health = await this.release.health(ordinal);
+    const details = [...health.findings.map(({ problem }) => problem), ...health.warnings.map((text) => `at risk: ${text}`)];
+    this.#healthNotes.push([`${moment}: ${health.healthy ? 'healthy' : 'unhealthy'}`, ...details].join('; '));
+    return health;
   }
 
   async withDowntime(operation: string, action: () => Promise<unknown>): Promise<void> {
@@ -59,7 +78,7 @@ export class Trial {
   }
 
   async #record(operation: string, kind: Row['kind']): Promise<void> {
-    this.#onRow({ operation, kind, ...(await this.#load.report()) });
+    this.#onRow({ operation, kind, healthNotes: this.#healthNotes.splice(0), ...(await this.#load.report()) });
   }
 }
 

@@ -47,7 +47,7 @@ export async function restartWithBrokerDown(trial: Trial): Promise<void> {
 
   await trial.withDowntime('accept an unsafe restart', async () => {
     const rejection = await release.startUpgrade({ config }).catch(String);
-    const [, allowUnsafeRestart] = /allowUnsafeRestart=(pods-\w+)/.exec(rejection ?? '') ?? [];
+    const [, allowUnsafeRestart] = /allowUnsafeRestart=(pods-\w+)/.exec(rejection) ?? [];
     await release.startUpgrade({ config, allowUnsafeRestart });
     await release.kubectl('delete', 'pod', `${release.name}-0`);
     await release.awaitRollout();

@@ -1,18 +1,38 @@
-/** Upgrades a release that the chart and image of 0.3.0 installed, rolls it back, and adds TLS to its SASL. */
+/** Upgrades releases that an earlier chart and image have installed, and rolls them back. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { topic } from '../load.ts';
 import { chart, root, run } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
-/** run.sh builds the image jackdaw:0.3.0 from this commit. */
+/** run.sh builds the images jackdaw:0.3.0 and jackdaw:last-release from these commits. */
 const oldCommit = '488844ea';
+const lastReleaseCommit = 'a10c06765';
 
+/** The pods must stay on the nodes of their volumes, even if that is a single node, and no replica may move. */
+export async function upgradeLastRelease(trial: Trial): Promise<void> {
+  const { release } = trial;
+  await withChartOf(lastReleaseCommit, (oldChart) => release.install({ topics, image: { tag: 'last-release' } }, oldChart));
+  await trial.writeTo();
+  const placement = async (): Promise<unknown> => {
+    const described = await release.jackdaw('topic', 'describe', topic, '--partitions', '-o', 'kafka');
+    return [await release.nodes(), described.match(/Replicas: \S+/g) ?? assert.fail(described)];
+  };
+  const before = await placement();
+
+  await trial.online('upgrade from the last release', () => release.upgrade({ image: { tag: '' } }));
+  assert.deepEqual(await placement(), before);
+  await trial.online('roll back to the last release', () => release.rollback(1));
+  assert.deepEqual(await placement(), before);
+}
+
+/** Also adds TLS to the release's SASL. */
 export async function upgradeOldChart(trial: Trial): Promise<void> {
   const { release } = trial;
   const values = { topics, image: { tag: '0.3.0' }, listeners: { client: { protocol: 'SASL_PLAINTEXT' } } };
-  await withOldChart((oldChart) => release.install(values, oldChart));
+  await withChartOf(oldCommit, (oldChart) => release.install(values, oldChart));
   const login = ['admin', await release.generatedPassword('admin')] as const;
   await trial.writeTo({ login });
 
@@ -55,7 +75,7 @@ export async function keepTruncatedName({ release }: Trial): Promise<void> {
   const expectName = async (): Promise<void> =>
     assert.equal(await release.kubectl('get', 'statefulset', '-o', 'jsonpath={.items[*].metadata.name}'), name.slice(0, 40));
 
-  await withOldChart((oldChart) => helm('install', oldChart, values));
+  await withChartOf(oldCommit, (oldChart) => helm('install', oldChart, values));
   await release.kubectl('wait', `pvc/data-${name.slice(0, 40)}-0`, '--for=create');
   await helm('upgrade', chart, '--reuse-values');
   await expectName();
@@ -64,10 +84,10 @@ export async function keepTruncatedName({ release }: Trial): Promise<void> {
   await expectName();
 }
 
-async function withOldChart(use: (directory: string) => Promise<unknown>): Promise<void> {
+async function withChartOf(commit: string, use: (directory: string) => Promise<unknown>): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-chart-'));
   try {
-    await run('sh', ['-c', `git -C "$0" archive ${oldCommit}:deploy/helm/jackdaw | tar -x -C "$1"`, root, directory]);
+    await run('sh', ['-c', `git -C "$0" archive ${commit}:deploy/helm/jackdaw | tar -x -C "$1"`, root, directory]);
     await use(directory);
   } finally {
     rmSync(directory, { recursive: true });
