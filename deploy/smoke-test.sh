@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Starts docker-compose.yml, kills a leader's container, and adds and removes a broker, checking that clients keep working and no
-# records are lost. Requires a built tree and a container engine with Compose; exits with 77 (skipped) without one.
+# Starts docker-compose.yml, kills a leader's container, swaps two brokers' addresses, and adds and removes a broker, checking that
+# clients keep working and no records are lost. Requires a built tree and a container engine with Compose; exits with 77 without one.
 set -euo pipefail
 
 top=$(cd "$(dirname "$0")/.." && pwd)
@@ -94,6 +94,20 @@ compose up -d
 wait_until 60 "broker-$victim is healthy again" healthy "$victim"
 wait_until 60 "broker-$victim is back in the ISR" isr_is_full "$topic"
 check "from a container, with all brokers" client consume "$topic" --from-beginning --exit --quiet
+
+step "kill two brokers, and start them in the order that swaps their addresses"
+address() { docker inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$(container "$1")"; }
+# Docker gives a container the lowest free address.
+lower_address=$({ address 1 && address 2; } | sort -V | sed -n 1p)
+if [[ $(address 1) == "$lower_address" ]]; then lower=1 higher=2; else lower=2 higher=1; fi
+compose kill broker-1 broker-2
+compose start "broker-$higher"
+compose start "broker-$lower"
+[[ $(address "$higher") == "$lower_address" ]] || { echo 'error: the brokers did not swap their addresses' >&2 && exit 1; }
+wait_until 90 "the cluster is healthy again" client cluster health --exit-code
+records 2101 2200 | client produce "$topic" --quiet
+written=2200
+check "from a container, after the swap" client consume "$topic" --from-beginning --exit --quiet
 
 step "docker-compose up -d broker-4: add a broker, move replicas to it, then drain and remove it"
 compose up -d broker-4
