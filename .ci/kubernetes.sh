@@ -8,12 +8,12 @@
 #   kubernetes.sh on node-N          boots that worker again with its images and volumes, unless it is running
 #   kubernetes.sh down               stops the cluster, and deletes its data
 #
-# The first node, named `node`, runs the control plane. It also runs the pods, unless there are workers. The workers node-1, node-2
-# and so on are in zone-1, zone-2 and zone-3 in turn. Clusters with different values of KUBERNETES_NAME can run side by side.
+# The first node, named `node`, runs the control plane. It also runs the pods, unless there are workers. The workers node-1,
+# node-2 and so on are in zone-1, zone-2 and zone-3 in turn. Clusters with different values of KUBERNETES_NAME can run at once.
 #
-# Each node has its own network, mount and PID namespaces, and no route to the machine. The first node starts the workers and routes
-# their packets, so every process of the cluster ends with that node's first one. Volumes are directories, and keep unsynced
-# writes when their node is powered off. Network policies are not enforced, and there are no load balancers.
+# Each node has its own network, mount and PID namespaces, and no route to the machine. The first node starts the workers and
+# routes their packets, so every process of the cluster ends with that node's first one. Volumes are directories, and keep
+# unsynced writes when their node is powered off. Network policies are not enforced, and there are no load balancers.
 set -euo pipefail
 
 self=$(realpath "$0")

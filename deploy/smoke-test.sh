@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Starts docker-compose.yml, kills a leader's container, swaps two brokers' addresses, and adds and removes a broker, checking that
-# clients keep working and no records are lost. Requires a built tree and a container engine with Compose; exits with 77 without one.
+# Starts docker-compose.yml, kills a leader's container, swaps two brokers' addresses, and adds and removes a broker, checking
+# that clients keep working and no records are lost. Requires a built tree and a container engine with Compose; exits with 77
+# (skipped) without one.
 set -euo pipefail
 
 top=$(cd "$(dirname "$0")/.." && pwd)
