@@ -66,7 +66,7 @@ data:
       if [ "$voter" = "$id" ]; then is_voter=true; else others="$others $host"; fi
     done
     advertised=CLIENT://$POD_NAME.$domain:9092,CONTROLLER://$POD_NAME.$domain:9093
-    set -- --config /etc/jackdaw/server.properties --node-id "$id" --advertised-listeners "$advertised" \
+    set -- "$@" --config /etc/jackdaw/server.properties --node-id "$id" --advertised-listeners "$advertised" \
       --set "controller.quorum.bootstrap.servers=${servers#,}" --set "controller.quorum.auto.join.enable=$is_voter"
     data=${JACKDAW_LOG_DIRS:-/var/lib/jackdaw}
     if [ ! -e "${data%%,*}/meta.properties" ]; then
@@ -172,13 +172,15 @@ data:
     }
   # Client configs for the CLI inside the pods.
   cluster.properties: |
-    bootstrap.servers=jackdaw.${env:POD_NAMESPACE}.svc.cluster.local:9092
+    bootstrap.servers=jackdaw.${env:POD_NAMESPACE}.svc.cluster.local:9092,jackdaw-0.jackdaw-brokers.${env:POD_NAMESPACE}.svc.cluster.local:9092,jackdaw-1.jackdaw-brokers.${env:POD_NAMESPACE}.svc.cluster.local:9092,jackdaw-2.jackdaw-brokers.${env:POD_NAMESPACE}.svc.cluster.local:9092
     security.protocol=PLAINTEXT
   # The next upgrade or rollback is checked against these.
   installed.sh: |
     installed_replicas=3
     installed_voters=3
-    installed_pods=pods-0f338871182a
+    installed_pods=pods-381fc0aea501
+    installed_separate_nodes=false
+    installed_restore_mode=false
     installed_links=none
     installed_storage='size=21474836480 storageClass= accessModes=ReadWriteOnce'
 
@@ -252,7 +254,7 @@ spec:
         app.kubernetes.io/instance: jackdaw
         app.kubernetes.io/name: jackdaw
       annotations:
-        checksum/config: f4964060675d7e594db0766937f9f26ecad174557ee322438cb3274a63381940
+        checksum/config: fe45a613f10774541c5b64559e341dda72d618c86c15edc9cc6a415c33a9e4ac
     spec:
       automountServiceAccountToken: false
       securityContext:
@@ -265,14 +267,24 @@ spec:
           type: RuntimeDefault
       serviceAccountName: "jackdaw"
       terminationGracePeriodSeconds: 60
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/instance: jackdaw
+                  app.kubernetes.io/name: jackdaw
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/instance: jackdaw
+                  app.kubernetes.io/name: jackdaw
+              topologyKey: topology.kubernetes.io/zone
+            weight: 100
       topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: jackdaw
-              app.kubernetes.io/instance: "jackdaw"
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway

@@ -162,7 +162,13 @@ async function restartPod(release: Release, ordinal: number): Promise<void> {
 /** Reads the pods' Ready condition, which is what the service and the disruption budget go by. */
 async function readyAmong(release: Release, ordinals: readonly number[]): Promise<number[]> {
   const pods = ordinals.map((ordinal) => `${release.name}-${ordinal}`);
-  const statuses = await release.kubectl('get', 'pod', ...pods, '-o', 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}');
+  const statuses = await release.kubectl(
+    'get',
+    'pod',
+    ...pods,
+    '-o',
+    'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}',
+  );
   return ordinals.filter((_, index) => statuses.split(' ')[index] === 'True');
 }
 

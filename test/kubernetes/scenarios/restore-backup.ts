@@ -29,7 +29,11 @@ export async function restoreBackup(trial: Trial): Promise<void> {
   await release.createSecret('logins', { 'admin-password': 'first', 'broker-password': 'second' });
   await release.install(values);
   const records = Array.from({ length: 1_000 }, (_, index) => `record-${index}`);
-  await run('kubectl', ['exec', '-i', '-n', release.namespace, `${release.name}-0`, '--', 'jackdaw', 'produce', topic], records.join('\n'));
+  await run(
+    'kubectl',
+    ['exec', '-i', '-n', release.namespace, `${release.name}-0`, '--', 'jackdaw', 'produce', topic],
+    records.join('\n'),
+  );
   const writtenMs = Date.now();
   await poll('a restore point with the records', async () => {
     const [, time = ''] = /Newest point: +\d+, at (\S+)/.exec(await release.jackdaw('backup', 'status', '--exit-code')) ?? [];
@@ -68,7 +72,10 @@ async function createStore(release: Release): Promise<void> {
   const shared = { accessModes: ['ReadWriteMany'], storageClassName: '' };
   const size = { storage: '1Gi' };
   const volume = { metadata: { name: release.namespace }, spec: { ...shared, capacity: size, hostPath: { path } } };
-  const claim = { metadata: { name: 'store' }, spec: { ...shared, volumeName: release.namespace, resources: { requests: size } } };
+  const claim = {
+    metadata: { name: 'store' },
+    spec: { ...shared, volumeName: release.namespace, resources: { requests: size } },
+  };
   await release.apply(JSON.stringify({ apiVersion: 'v1', kind: 'PersistentVolume', ...volume }));
   await release.apply(JSON.stringify({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claim }));
 }

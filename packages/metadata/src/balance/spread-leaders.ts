@@ -5,7 +5,14 @@
  */
 
 import type { Steps } from '../steps.ts';
-import { gainOf, leastGain, takesReplicas, type ReplicaMove, type WorkingLayout, type WorkingPartition } from './working-layout.ts';
+import {
+  gainOf,
+  leastGain,
+  takesReplicas,
+  type ReplicaMove,
+  type WorkingLayout,
+  type WorkingPartition,
+} from './working-layout.ts';
 
 /** Only the brokers that `mayGainLeaders` accepts gain leaders, except in partitions that the plan already moves. */
 export function* spreadLeaders(layout: WorkingLayout): Steps<void> {

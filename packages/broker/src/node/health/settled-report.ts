@@ -9,7 +9,14 @@
  */
 import type { NodeId, Slices } from '@jackdaw/base';
 import { assessHealth, countPartition, noPartitionProblems, type FindingKind, type HealthSurvey } from '@jackdaw/client';
-import { effectiveMinIsr, hasVoterToSpare, noLeader, restartVerdict, votersThatSpareOne, type MetadataImage } from '@jackdaw/metadata';
+import {
+  effectiveMinIsr,
+  hasVoterToSpare,
+  noLeader,
+  restartVerdict,
+  votersThatSpareOne,
+  type MetadataImage,
+} from '@jackdaw/metadata';
 import type { HealthReport } from '../../web/observability/admin-server.ts';
 
 export interface SettledInput {
@@ -71,7 +78,10 @@ export function withoutTopics(ready: HealthReport): HealthReport {
   return count === 0 ? ready : { ...ready, warnings: [`this broker has ${count} warning(s), which /health/ready lists`] };
 }
 
-type PartitionCounts = Record<'behind' | 'behindLeader' | 'atRisk' | 'interrupted' | 'offline' | 'underReplicated' | 'underMinIsr', number>;
+type PartitionCounts = Record<
+  'behind' | 'behindLeader' | 'atRisk' | 'interrupted' | 'offline' | 'underReplicated' | 'underMinIsr',
+  number
+>;
 
 /** Classifies all partitions in one time-sliced pass, because it runs every few seconds on up to tens of thousands. */
 async function classifyPartitions(
