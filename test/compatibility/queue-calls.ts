@@ -98,7 +98,11 @@ async function withOwnQueue({ library, brokers }: Fixture, call: (queue: Library
   try {
     return await call(queue);
   } finally {
-    await queue.delete().finally(() => queue.close());
+    try {
+      await queue.delete();
+    } finally {
+      await queue.close();
+    }
   }
 }
 
