@@ -99,9 +99,10 @@ test("deleting a topic's offsets removes it from the last subscription", async (
   assert.equal((JSON.parse(await run('group describe consumer -o json')) as CliGroup[])[0]?.totalLag, 10);
 });
 
-test('a group whose coordinator has changed says that it may omit topics', async () => {
+test("a new coordinator finds an empty group's last subscription in the log", async () => {
   const { coordinator } = await api.get<GroupDetail>('/groups/classic');
   await cluster.broker(coordinator).stop();
   await cluster.broker(coordinator).start();
-  assert.equal((JSON.parse(await run('group describe classic -o json')) as CliGroup[])[0]?.mayOmitTopics, true);
+  const [group] = JSON.parse(await run('group describe classic -o json')) as CliGroup[];
+  assert.deepEqual([group?.totalLag, group?.mayOmitTopics], [110, false]);
 });

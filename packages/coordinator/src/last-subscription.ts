@@ -1,6 +1,7 @@
 /**
  * An empty group remembers the topics that its last members subscribed to, so that its lag includes topics for which it has no
- * committed offset. Kafka's records have no field for this, so it is kept only in memory.
+ * committed offset. Kafka's records have no field for this, so a new coordinator knows it only if compaction has not yet
+ * removed the records of those members.
  */
 
 const maxRememberedTopics = 1_000;

@@ -10,6 +10,7 @@ import { newMember } from './classic/joining.ts';
 import { restartSession } from './classic/member.ts';
 import { prepareRebalance } from './classic/rebalance.ts';
 import { consumerGroupDefinition } from './consumer/definition.ts';
+import { rememberSubscription } from './last-subscription.ts';
 import { ModernGroup, isGroupOf, type GroupDefinition } from './modern/group.ts';
 import type { DecodedGroupRecord } from './modern/record-codec.ts';
 import type { GroupSchema, RecordOf } from './modern/schema.ts';
@@ -34,6 +35,8 @@ export function replayRecord(
   switch (decoded.kind) {
     case 'offset':
       if (decoded.value !== null && !state.groups.has(decoded.key.groupId)) loadSimpleGroup(state, decoded.key.groupId);
+      // OffsetDelete also removes the topic from the last subscription.
+      if (decoded.value === null) state.groups.active(decoded.key.groupId)?.lastSubscribedTopics?.delete(decoded.key.topic);
       if (transaction === null || decoded.value === null) loadOffset(state, decoded.key, decoded.value);
       else {
         const offset = {
@@ -126,6 +129,9 @@ interface LoadedGroup {
 function loadGroup(state: ShardState, { groupId, value, record }: LoadedGroup): void {
   const wallMs = value.currentStateTimestamp === -1 ? null : value.currentStateTimestamp;
   const group = new ClassicGroup({ groupId, wallMs, deadlines: state.deadlines });
+  const previous = value.members.length === 0 ? classicGroup(state, groupId) : undefined;
+  if (previous !== undefined)
+    group.lastSubscribedTopics = rememberSubscription(previous.subscribedTopics) ?? previous.lastSubscribedTopics;
   state.groups.set(groupId, group);
   for (const member of value.members) {
     const { memberId, groupInstanceId, clientId, clientHost, sessionTimeout, rebalanceTimeout, subscription } = member;
