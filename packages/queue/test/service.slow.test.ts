@@ -62,6 +62,20 @@ test('a declaration overrides a lower revision that is applied between its read 
   await queue.create({ attempts: 3 });
 });
 
+test('a declaration does not shorten a retention that is extended between its read and its write', async (t) => {
+  const queue = open(t, 'extended');
+  await queue.declare({ revision: 1, retention: '20d' });
+  const callAny = client.callAny.bind(client);
+  let update: Promise<unknown> | undefined;
+  t.mock.method(client, 'callAny', async (...args: Parameters<typeof callAny>) => {
+    if (Object.is(args[0], apis.incrementalAlterConfigs)) await (update ??= queue.update({ retention: '90d' }));
+    return await callAny(...args);
+  });
+  const kept = await declareQueue(client, 'extended', { ...parseQueueOptions({ retention: '30d' }), revision: 2 });
+  assert.deepEqual(linesOf(kept as QueueDifference[]), ['retention 90d 30d unsafe']);
+  await queue.create({ retention: '90d' });
+});
+
 test('unsafe changes are reported and not made, and the others are applied', async (t) => {
   const [queue, warnings] = [open(t, 'guarded'), captureWarnings(t)];
   const safe = { partitions: 2, ordered: true, idWindow: '1h', uniqueUntilFinished: true, retention: '14d' };

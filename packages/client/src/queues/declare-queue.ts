@@ -2,8 +2,8 @@
  * Creates a queue, or brings it in line with a service's declaration, while several releases of that service run side by side.
  *
  * Each of the queue's topics and its group stores the revision that was last applied to it, and only a higher one changes it. The
- * revision is written in the same request as the settings, and the controller rejects a lower one. So concurrent declarations end
- * with the highest, and an interrupted one is completed by the next call.
+ * revision is written in the same request as the settings, and the controller rejects a lower one, or one that shortens a
+ * retention. So concurrent declarations end with the highest, and an interrupted one is completed by the next call.
  */
 import { errorMessageOf } from '@jackdaw/base';
 import { deadLetterTopicKey, dedupUntilFinishedKey, dedupWindowKey, queueRevisionKey } from '@jackdaw/protocol';
@@ -30,7 +30,7 @@ export async function declareQueue(cluster: Cluster, name: string, declaration: 
     try {
       return await declareOnce(cluster, name, declaration);
     } catch (error) {
-      if (!errorMessageOf(error).includes(`${queueRevisionKey} cannot be lowered`) || lostRaces === maxLostRaces) throw error;
+      if (!errorMessageOf(error).includes(`${queueRevisionKey} cannot be `) || lostRaces === maxLostRaces) throw error;
       await sleepUnlessAborted(cluster.options.platform.scheduler, cluster.backoffMs(lostRaces), undefined);
     }
   }

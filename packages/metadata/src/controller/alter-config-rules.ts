@@ -4,7 +4,7 @@
  * `ControllerConfigurationValidator`, `ConfigAdminManager`).
  */
 
-import { queueRevisionKey } from '@jackdaw/protocol';
+import { dedupWindowKey, queueRevisionKey } from '@jackdaw/protocol';
 import { brokerConfigKeys } from '../config/broker-keys.ts';
 import { parseClientMetricsConfig } from '../config/client-metrics.ts';
 import type { ConfigKey } from '../config/config-key.ts';
@@ -165,17 +165,25 @@ function checkMinIsrChange(image: MetadataImage, { resourceType, resourceName, c
   return apiError('INVALID_CONFIG', `Cluster-level ${minIsrConfig} cannot be removed while ELR is enabled.`);
 }
 
-/** Keeps a service's older release from overwriting the settings of a newer one that declares the same queue at the same time. */
+/**
+ * A declaration of a queue reads the settings before it writes them, and another declaration or an operator may change them in
+ * between. These rules keep it from overwriting a higher revision, and from shortening what the other has just extended.
+ */
 function checkQueueRevision(image: MetadataImage, { resourceType, resourceName, changes }: ConfigChangeSet): ApiError | null {
-  const requested = Number(changes.get(queueRevisionKey) ?? Infinity);
-  const current = Number(image.overridesOf(resourceType, resourceName).get(queueRevisionKey));
-  if (!(requested < current)) return null;
+  const revision = changes.get(queueRevisionKey) ?? null;
   // A mirror follows its source, where the revision may have started over. A queue's group has the name of its job topic.
-  if ((image.mirrors.topics.get(resourceName)?.state ?? 'promoted') !== 'promoted') return null;
-  return apiError(
-    'INVALID_CONFIG',
-    `${queueRevisionKey} cannot be lowered from ${current} to ${requested}. Delete it to start over.`,
-  );
+  if (revision === null || (image.mirrors.topics.get(resourceName)?.state ?? 'promoted') !== 'promoted') return null;
+  const before = image.overridesOf(resourceType, resourceName);
+  const [requested, current] = [Number(revision), Number(before.get(queueRevisionKey) ?? 0)];
+  if (requested < current) {
+    const message = `${queueRevisionKey} cannot be lowered from ${current} to ${requested}. Delete it to start over.`;
+    return apiError('INVALID_CONFIG', message);
+  }
+  const msOf = (text: string | null | undefined): number => (text === '-1' ? Infinity : Number(text ?? Number.NaN));
+  const shortened = ['retention.ms', dedupWindowKey].find((key) => msOf(changes.get(key)) < msOf(before.get(key)));
+  if (requested === current || shortened === undefined) return null;
+  const change = `${shortened} from ${before.get(shortened)} to ${changes.get(shortened)}`;
+  return apiError('INVALID_CONFIG', `${queueRevisionKey} cannot be raised while shortening ${change}. Make separate changes.`);
 }
 
 function checkLengths({ changes }: ConfigChangeSet): ApiError | null {
