@@ -52,6 +52,15 @@ test('a stopped group depends on a topic until it has read everything', async ()
   await expectDependents({ invoices: [] });
 });
 
+test('a group without a subscription may need the partitions for which it has not committed', async () => {
+  await cluster.createTopic('parcels', { partitions: 2 });
+  await cluster.produce('parcels', [{ partition: 1, value: 'unread' }]);
+  await commit('couriers', 'parcels', 0);
+  await expectDependents({ parcels: ['group couriers'] });
+  await commitOffsets(await cluster.client(), 'couriers', { offsets: [{ topic: 'parcels', partition: 1, offset: 1 }] });
+  await expectDependents({ parcels: [] });
+});
+
 test('pending and repeating records need their targets until they are cancelled', async () => {
   await createTopics('reminders', 'reports');
   await cluster.createTopic('dlq.later', takesDeadLetters);

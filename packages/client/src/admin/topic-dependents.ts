@@ -19,7 +19,7 @@ const descriptions: Readonly<Record<TopicDependentKind, (name: string) => string
   redrives: (name) => `dead-letter topic ${name} (redrive log)`,
   hidden: () => 'a group or topic that you may not describe',
   omitted: () => 'others that are not listed',
-  unknown: () => 'possibly a group or schedule that a broker is still loading',
+  unknown: () => 'possibly something that a broker cannot report yet',
 };
 
 /** Returns a phrase that can follow "needed by". The caller must escape it, because a group id can be any text. */

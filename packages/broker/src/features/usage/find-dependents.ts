@@ -108,5 +108,9 @@ function unreadTopicsOf(group: GroupPositions, { image, groups, lag }: Dependent
   const positions = measured ?? (group.isShare ? shareGroupPartitions(groups, group.shard, group.id, image) : group.topics());
   const topics = new Set<string>();
   for (const { topic } of positions ?? []) topics.add(topic);
+  // The lag of a consumer that uses assign() leaves out the partitions for which it has not committed yet.
+  for (const { topic, offsets, isWhole } of group.topics()) {
+    if (!isWhole && offsets.size < (image.topicByName(topic)?.partitions.size ?? 0)) topics.add(topic);
+  }
   return topics;
 }

@@ -7,7 +7,7 @@ import { CommandError, exitCodes } from '../../failure.ts';
 import { expectTopic } from '../../find-topic.ts';
 import { formatBytes, formatDuration } from '../../input/quantities.ts';
 import type { Column } from '../../output/table.ts';
-import { coverageWarnings, dependentsText, warnOfUnknownDependents } from '../../topic-users.ts';
+import { coverageWarnings, dependentsText, warnOfUnknownDependents, withUnknownDependents } from '../../topic-users.ts';
 
 const columns: readonly Column<TopicUser>[] = [
   { header: 'ROLE', value: (row) => row.role },
@@ -43,7 +43,7 @@ export const command = defineCommand({
       rows: topic.users,
       columns,
       name: (row) => row.clientId ?? row.name ?? row.kind,
-      document: { ...topic, unreachableBrokers, outdatedBrokers },
+      document: { ...topic, dependents: withUnknownDependents(topic.dependents, report), unreachableBrokers, outdatedBrokers },
       whenEmpty: 'the brokers know of no producer or reader',
     });
     if (out.isHumanReadable) {
