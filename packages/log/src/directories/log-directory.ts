@@ -10,6 +10,7 @@ import { basename, join } from 'node:path';
 import { CheckpointWriter } from '../files/checkpoint-writer.ts';
 import { lacksChecksum, readOffsetCheckpoint, type OffsetCheckpoint, type StoredOffsets } from '../files/checkpoint-file.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
+import { runPaced, type BackgroundPace } from './background-pace.ts';
 import { lockDirectory, type DirectoryLock, type Processes } from './directory-lock.ts';
 import {
   indexPagesFile,
@@ -390,14 +391,25 @@ export class LogDirectory {
     }
   }
 
-  /** Checkpoints the recovery points of all logs, after first writing their leader epoch files. */
-  async checkpointRecoveryPoints(): Promise<void> {
+  /**
+   * Checkpoints the recovery points of all logs, after first writing their leader epoch files. Thousands of those may be due, so
+   * the periodic checkpoint passes a `pace`. A log whose turn does not come keeps its old recovery point.
+   */
+  async checkpointRecoveryPoints(pace?: BackgroundPace): Promise<void> {
     await this.#guarded(async () => {
       const slices = this.#slices();
+      const due: PartitionLog[] = [];
       for (const log of this.#all()) {
         if (slices.isOver) await new Promise<void>(slices.next);
-        await log.upkeep.writeLeaderEpochs();
+        if (pace === undefined) await log.upkeep.writeLeaderEpochs();
+        else if (log.upkeep.needsClosePreparation) due.push(log);
       }
+      const steps = due.map((log) => async (): Promise<void> => {
+        if (slices.isOver) await new Promise<void>(slices.next);
+        await log.upkeep.prepareClose();
+      });
+      if (pace !== undefined) await runPaced(steps, this.#options.clock, pace);
+      if (this.#failure !== null) return;
       // Keep the RecoveryPoint objects rather than the logs: a log that moves during the write gets a new recovery point.
       let written: { readonly point: RecoveryPoint; readonly offset: Offset }[] = [];
       let number = 0;

@@ -34,6 +34,8 @@ export class LeaderEpochCache {
   #changesInFile = 0;
   /** The lowest offset whose epoch may differ in the checkpoint file. */
   #unsavedFrom: Offset = Infinity;
+  /** True if the first entry has moved since the last write of the checkpoint file began. */
+  #hasMovedStart = false;
 
   /** Whether the checkpoint file has the epoch of every record in the log. It may also cover deleted records. */
   get isInFile(): boolean {
@@ -45,8 +47,37 @@ export class LeaderEpochCache {
     return this.isInFile || offset <= this.#unsavedFrom;
   }
 
-  get changes(): number {
+  /**
+   * Whether the checkpoint file is out of date for a log that ends at `endOffset`. An epoch without records does not count,
+   * because loading drops it. So an election causes no write in a quiet partition.
+   */
+  needsWrite(endOffset: Offset): boolean {
+    return this.isDirty && (this.#hasMovedStart || !this.isInFileBelow(endOffset));
+  }
+
+  /** Called when a write of the checkpoint file begins. Returns the number of changes to pass to `onWritten`. */
+  beginWrite(): number {
+    // Clear the flags first, so that a change during the write sets them again.
+    this.isDirty = false;
+    this.#hasMovedStart = false;
     return this.#changes;
+  }
+
+  onWriteFailed(): void {
+    this.isDirty = true;
+    // The failed write may have been the one to store a new start.
+    this.#hasMovedStart = true;
+  }
+
+  /** Counts the entries as saved if recovery has rebuilt the same ones that it read from the checkpoint file. */
+  compareWithFile(inFile: readonly EpochEntry[]): void {
+    const isPrefix = this.#entries.every(
+      ({ epoch, startOffset }, index) => inFile[index]?.epoch === epoch && inFile[index].startOffset === startOffset,
+    );
+    if (!isPrefix) return;
+    this.onWritten(this.beginWrite());
+    const dropped = inFile[this.#entries.length];
+    if (dropped !== undefined) this.#change(dropped.startOffset);
   }
 
   /** Records that the checkpoint file durably includes the first `changes` changes. */
@@ -120,6 +151,7 @@ export class LeaderEpochCache {
     if (floor > 0) sometimes('log: leader epochs forgotten at the start');
     this.#entries = [{ epoch: spanning.epoch, startOffset }, ...this.#entries.slice(floor + 1)];
     this.isDirty = true;
+    this.#hasMovedStart = true;
   }
 
   clear(): void {

@@ -1,6 +1,7 @@
 /**
  * Reads and writes `leader-epoch-checkpoint` in Kafka's format. If the file is lost, recovery rebuilds it from the batches.
  */
+import type { Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import type { Fs } from '../disk/fs.ts';
 import { encodeCheckpoint, readCheckpoint, replaceFile } from '../files/checkpoint-file.ts';
@@ -33,15 +34,23 @@ export async function writeLeaderEpochs(epochs: LeaderEpochCache, directory: Par
   await write;
 }
 
+/** Like `writeLeaderEpochs`, but skips the write if the file lacks only epochs that have no records. */
+export async function writeEpochsOfRecords(
+  epochs: LeaderEpochCache,
+  directory: PartitionDirectory,
+  endOffset: Offset,
+): Promise<void> {
+  while (epochs.writing !== null) await epochs.writing;
+  if (epochs.needsWrite(endOffset)) await writeLeaderEpochs(epochs, directory);
+}
+
 async function replaceLeaderEpochs(epochs: LeaderEpochCache, { fs, path }: PartitionDirectory): Promise<void> {
-  // Clear the flag first, so that an epoch added during the write sets it again.
-  epochs.isDirty = false;
-  const { changes } = epochs;
+  const changes = epochs.beginWrite();
   try {
     await replaceFile(fs, join(path, leaderEpochFile), encodeLeaderEpochs(epochs.entries));
     epochs.onWritten(changes);
   } catch (error) {
-    epochs.isDirty = true;
+    epochs.onWriteFailed();
     throw error;
   }
 }

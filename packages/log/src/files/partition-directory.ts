@@ -7,7 +7,10 @@
 
 import { dirname } from 'node:path';
 import { StorageError, type Fs } from '../disk/fs.ts';
-import { deletedSuffix } from './file-names.ts';
+import { deletedSuffix, offsetIndexSuffix, snapshotSuffix, timeIndexSuffix } from './file-names.ts';
+
+/** The files that loading a log can rebuild from its batches. */
+const derivedSuffixes = [offsetIndexSuffix, timeIndexSuffix, snapshotSuffix];
 
 export class PartitionDirectory {
   readonly fs: Fs;
@@ -16,6 +19,11 @@ export class PartitionDirectory {
   #hasNewNames = true;
   /** True if the directory was just created and its entry in the parent has not been synced. */
   #isNew: boolean;
+  /**
+   * The directory's names at a time when all were durable, or null if no such time is known. Comparing listings also finds the
+   * changes that nothing reports to this class, such as those of a repair.
+   */
+  #durableListing: string | null = null;
   /** The files that await deletion, each with the wall-clock time at which it is due. */
   readonly #removals = new Map<string, number>();
 
@@ -29,6 +37,11 @@ export class PartitionDirectory {
     return this.#path;
   }
 
+  /** True until the directory's entry in its parent has been synced, if this process created it. */
+  get isNew(): boolean {
+    return this.#isNew;
+  }
+
   // Names -------------------------------------------------------------------------------------------------------
 
   get hasUnsyncedNames(): boolean {
@@ -38,6 +51,31 @@ export class PartitionDirectory {
   /** Records that a file was created or renamed, so that the next `syncNames` syncs the directory. */
   onNamesChanged(): void {
     this.#hasNewNames = true;
+    this.#durableListing = null;
+  }
+
+  get hasDurableListing(): boolean {
+    return this.#durableListing !== null;
+  }
+
+  /** Records that these names, which are all of the directory's, are durable. */
+  setDurableListing(names: readonly string[]): void {
+    this.#durableListing = listingOf(names);
+  }
+
+  /**
+   * Syncs the directory, so that closing the log does not have to. `hasUnsyncedNames` stays as it is, because a concurrent group
+   * commit must not rely on a sync that is still in progress. Rejects with StorageError.
+   */
+  async makeListingDurable(): Promise<void> {
+    const names = this.fs.list(this.#path);
+    await this.fs.syncDirectory(this.#path);
+    this.setDurableListing(names);
+  }
+
+  /** Whether all names are known to be durable, except those of indexes and snapshots. Throws StorageError. */
+  isListingDurable(): boolean {
+    return this.#durableListing !== null && this.#durableListing === listingOf(this.fs.list(this.#path));
   }
 
   /** Syncs the directory and, if it is new, its parent. Rejects with StorageError. */
@@ -80,7 +118,7 @@ export class PartitionDirectory {
     const name = this.#removals.has(usual) ? `${path}.${removal}${deletedSuffix}` : usual;
     this.fs.rename(path, name);
     this.#removals.set(name, dueMs);
-    this.#hasNewNames = true;
+    this.onNamesChanged();
   }
 
   get pendingRemovals(): number {
@@ -107,4 +145,11 @@ export class PartitionDirectory {
       this.#removals.delete(path);
     }
   }
+}
+
+function listingOf(names: readonly string[]): string {
+  return names
+    .filter((name) => !derivedSuffixes.some((suffix) => name.endsWith(suffix)))
+    .sort()
+    .join('/');
 }

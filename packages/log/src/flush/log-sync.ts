@@ -9,10 +9,13 @@
 
 import { isTransientError } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
-import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
+import { writeEpochsOfRecords, writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
+
+/** The size of the largest log whose indexes are not synced when it closes. */
+const maxRebuiltBytes = 1 << 20;
 
 /** The parts of a log that are stored in files. */
 export interface StoredLog {
@@ -65,10 +68,10 @@ async function writeEpochsIfRoom(epochs: LeaderEpochCache, { context }: SegmentL
 /**
  * Saves the segment's index files. A full disk is not an error: the next flush tries again, and recovery can rebuild the indexes.
  */
-async function saveIndexes(segment: Segment): Promise<void> {
+async function saveIndexes(segment: Segment, isSynced = true): Promise<void> {
   if (!segment.hasUnsavedIndexes) return;
   try {
-    await segment.saveIndexes();
+    await segment.saveIndexes({ isSynced });
   } catch (error) {
     if (!isTransientError(error)) throw error;
   }
@@ -85,19 +88,34 @@ async function saveSize(segment: Segment, segments: SegmentList): Promise<void> 
   }
 }
 
-/** Saves indexes, epochs and producer state after the final flush, so that the next open reads only the end of the log. */
-export async function saveForClose({ segments, epochs, producers }: StoredLog): Promise<void> {
+/**
+ * Saves indexes, epochs and producer state after the final flush, so that the next open reads only the end of the log. Most of a
+ * broker's logs are unchanged or small, and need no sync here.
+ */
+export async function saveForClose(log: StoredLog): Promise<void> {
+  const { segments, epochs, producers } = log;
   const { fs, directory } = segments.context;
-  await writeLeaderEpochs(epochs, directory);
-  // Most of a broker's logs are empty or unchanged since startup, and their indexes need no write or sync.
+  await writeEpochsOfRecords(epochs, directory, segments.endOffset);
+  const isSynced = hasUnsavedFiles(log) && !isCheapToRebuild(segments);
   if (segments.active.hasUnsavedIndexes) segments.active.indexes.complete();
-  for (const segment of [...segments.all]) await saveIndexes(segment);
+  for (const segment of [...segments.all]) await saveIndexes(segment, isSynced || !segment.isActive);
   for (const segment of [...segments.all]) {
     // Sync any truncation. Otherwise a power loss could bring back a torn tail, which the next startup would report as damage,
     // because the shutdown was clean.
-    if (segment.hasUnsyncedTruncation) await segment.sync();
+    if (segment.hasUnsyncedTruncation || segment.isInherited) await segment.sync();
     if (segment.hasUnsavedSize) await saveSize(segment, segments);
   }
   if (segments.endOffset > 0) producers.takeSnapshot();
-  await fs.syncDirectory(directory.path);
+  // A truncation deletes producer snapshots, which a power loss must not bring back.
+  if (isSynced || segments.truncations > 0 || !directory.isListingDurable()) await fs.syncDirectory(directory.path);
+}
+
+function hasUnsavedFiles({ segments, producers }: StoredLog): boolean {
+  if (segments.all.some(({ hasUnsavedIndexes }) => hasUnsavedIndexes)) return true;
+  return segments.endOffset > 0 && producers.snapshots.offsets.at(-1) !== segments.endOffset;
+}
+
+/** Whether one read of the log rebuilds its indexes and its last snapshot, which costs less than syncing them (B4, B5). */
+function isCheapToRebuild({ count, active, truncations }: SegmentList): boolean {
+  return count === 1 && truncations === 0 && active.sizeBytes <= maxRebuiltBytes && active.aborted.sizeBytes === 0;
 }

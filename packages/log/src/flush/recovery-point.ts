@@ -31,13 +31,13 @@ export class RecoveryPoint {
 
   /**
    * The current recovery point. Everything below it is synced. It never passes a segment with an unsynced truncation, because a
-   * crash could restore that segment's old tail. It also does not advance while some epochs are missing from the epoch
-   * checkpoint, because recovery rebuilds epochs only from the batches that it scans (B6).
+   * crash could restore that segment's old tail. It also does not advance while the epoch checkpoint lacks the epoch of a
+   * synced record, because recovery rebuilds epochs only from the batches that it scans (B6).
    */
   get offset(): Offset {
     const { segments, epochs, durable } = this.#options;
     let recoveryPoint = durable.syncedOffset;
-    if (!epochs.isInFile) recoveryPoint = Math.min(recoveryPoint, this.#checkpointed);
+    if (!epochs.isInFileBelow(recoveryPoint)) recoveryPoint = Math.min(recoveryPoint, this.#checkpointed);
     for (const segment of segments.all) {
       if (segment.hasUnsyncedTruncation) recoveryPoint = Math.min(recoveryPoint, segment.baseOffset);
     }

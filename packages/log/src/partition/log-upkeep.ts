@@ -5,7 +5,7 @@ import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { compactionBacklog, type CompactionBacklog, type CompactionProgress } from '../compaction/compaction-backlog.ts';
 import { compactionRange, dirtySection, type CompactionRange } from '../compaction/compaction-range.ts';
 import { compactLog, type CompactionOptions, type CompactionResult } from '../compaction/compaction.ts';
-import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
+import { writeEpochsOfRecords } from '../epochs/leader-epoch-file.ts';
 import { findGap, removeGapMarkers, type Gap } from '../files/gap-markers.ts';
 import { unmarkRecreated } from '../files/recreated-marker.ts';
 import { removeSalvage } from '../files/salvage-files.ts';
@@ -221,10 +221,35 @@ export class LogUpkeep {
     const { status, epochs, segments } = this.#log.current;
     if (status.isOver) return;
     try {
-      await writeLeaderEpochs(epochs, segments.context.directory);
+      await writeEpochsOfRecords(epochs, segments.context.directory, segments.endOffset);
     } catch (error) {
       // Ignore the error if the log was closed during the write, because its directory may have been renamed.
       if (!status.isClosed) throw error;
+    }
+  }
+
+  /** Whether `prepareClose` has anything to do. */
+  get needsClosePreparation(): boolean {
+    const { status, epochs, segments } = this.#log.current;
+    return !status.isOver && (epochs.needsWrite(segments.endOffset) || !segments.context.directory.hasDurableListing);
+  }
+
+  /**
+   * Writes the leader epochs, and syncs a log that is new, recovered or rolled. If the log then stays quiet, closing it
+   * needs neither. Rejects with StorageError.
+   */
+  async prepareClose(): Promise<void> {
+    await this.writeLeaderEpochs();
+    const { status, segments, flusher } = this.#log.current;
+    const { directory } = segments.context;
+    const { path } = directory;
+    if (status.isOver || directory.hasDurableListing) return;
+    if (segments.active.isInherited) flusher.markDirty(this.#log);
+    try {
+      await directory.makeListingDurable();
+    } catch (error) {
+      // Ignore the error if the directory was renamed during the sync, because the log was deleted or moved.
+      if (!status.isClosed && directory.path === path) throw error;
     }
   }
 

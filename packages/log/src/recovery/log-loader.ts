@@ -64,7 +64,7 @@ import { Segment, type SegmentContext } from '../segment/segment.ts';
 import { SegmentIndexes } from '../segment/segment-indexes.ts';
 import { SegmentList } from '../segment/segment-list.ts';
 import { estimateCreationTimes } from './creation-times.ts';
-import { recoverInterruptedSwaps } from './swap-recovery.ts';
+import { isTransitional, recoverInterruptedSwaps } from './swap-recovery.ts';
 import { baseOffsetsIn, endOfIntactBatches, endOfSyncedSegments, newestSnapshotOffset } from './synced-segments.ts';
 import { keepRemains } from './unsynced-remains.ts';
 
@@ -169,18 +169,12 @@ class Loader {
   }
 
   async load(): Promise<LoadedLog> {
-    const { context, hadCleanShutdown, recoveryPoint, logStartOffset } = this.#options;
+    const { context, hadCleanShutdown, hadOlderWriter, recoveryPoint, logStartOffset } = this.#options;
     const { fs, directory } = context;
-    const halfDeleted = finishDeletions(context);
-    this.#loadFirstMarker(halfDeleted);
-    await recoverInterruptedSwaps(fs, directory.path);
-    await restoreSegmentNames(context, {
-      ...this.#options,
-      firstBaseOffset: this.#segments.firstMarker.baseOffset,
-      isCompact: this.#options.config.isCompact,
-    });
-    await recreateMissingSegments(context, logStartOffset);
-    this.#findSegments();
+    const foundNames = fs.list(directory.path);
+    const halfDeleted = finishDeletions(context, foundNames);
+    this.#loadFirstMarker(foundNames, halfDeleted);
+    this.#findSegments(await this.#repairNames(foundNames));
     const isClean = hadCleanShutdown && this.#emptied.length === 0;
     const firstWalked = isClean ? this.#segments.count : this.#firstToRecover();
     for (const segment of this.#segments.all.slice(0, firstWalked))
@@ -189,7 +183,9 @@ class Loader {
     const isEpochFileValid = this.#epochs.load(epochsInFile ?? []);
     this.#epochsInFile = [...this.#epochs.entries];
     const hasEpochs = isEpochFileValid && this.#epochs.entries.length > 0;
-    if (!hasEpochs || !(await epochsFit(this.#epochs, this.#segments, { segmentCount: firstWalked, logStartOffset }))) {
+    const doEpochsFit =
+      hasEpochs && (await epochsFit(this.#epochs, this.#segments, { segmentCount: firstWalked, logStartOffset }));
+    if (!doEpochsFit) {
       const path = join(directory.path, leaderEpochFile);
       // After a crash, a mismatch is not damage, because the epoch file may simply predate a truncation.
       const isDamaged = epochsInFile === null ? fs.stat(path) !== null : !isEpochFileValid || (hasEpochs && hadCleanShutdown);
@@ -223,7 +219,12 @@ class Loader {
       this.#hasSalvage ||= fs.list(directory.path).some((name) => name.endsWith(salvageSuffix));
     }
     this.#epochs.truncateFromEnd(this.#segments.endOffset);
+    // A killed process may not have synced the file's name. The first sync of a recovered log covers its directory, so the name
+    // is durable before the recovery point can advance.
+    if (doEpochsFit && !hadOlderWriter) this.#epochs.compareWithFile(this.#epochsInFile);
     this.#epochs.truncateFromStart(this.#segments.startOffset);
+    // Only a clean shutdown proves that the names are durable. After a kill they may be in the page cache alone.
+    if (!this.#report.wasUnclean && !hadOlderWriter && !directory.isNew) directory.setDurableListing(foundNames);
     this.#aborted.reportDamage();
     await estimateCreationTimes(this.#segments, this.#options.config);
     return {
@@ -237,6 +238,23 @@ class Loader {
       gap: this.#gap,
       isRecreated: isMarkedRecreated(fs, directory.path),
     };
+  }
+
+  /** Finishes interrupted swaps, and restores misnamed and missing segments. Lists the directory again only after a change. */
+  async #repairNames(foundNames: readonly string[]): Promise<readonly string[]> {
+    const { context, config, hadCleanShutdown, recoveryPoint, highWatermark, logStartOffset } = this.#options;
+    const { fs, directory } = context;
+    let names = foundNames;
+    if (names.some(isTransitional)) {
+      await recoverInterruptedSwaps(fs, directory.path);
+      names = fs.list(directory.path);
+    }
+    const firstBaseOffset = this.#segments.firstMarker.baseOffset;
+    const { isCompact } = config;
+    const evidence = { hadCleanShutdown, recoveryPoint, highWatermark, logStartOffset, firstBaseOffset, isCompact };
+    if (await restoreSegmentNames(context, names, evidence)) names = fs.list(directory.path);
+    if (await recreateMissingSegments(context, names, logStartOffset)) names = fs.list(directory.path);
+    return names;
   }
 
   /**
@@ -263,10 +281,10 @@ class Loader {
    * Loads the marker file that names the log's first segment, and drops it if that segment may have been deleted on purpose. Call
    * this while the `.deleted` files that show the deletion still exist.
    */
-  #loadFirstMarker(halfDeleted: ReadonlySet<Offset>): void {
-    const { context, hadOlderWriter } = this.#options;
+  #loadFirstMarker(names: readonly string[], halfDeleted: ReadonlySet<Offset>): void {
+    const { hadOlderWriter } = this.#options;
     const { firstMarker } = this.#segments;
-    firstMarker.load(context.fs.list(context.directory.path));
+    firstMarker.load(names);
     if (firstMarker.baseOffset === null) return;
     if (hadOlderWriter || halfDeleted.has(firstMarker.baseOffset)) this.#moveFirstMarker(null);
   }
@@ -300,18 +318,18 @@ class Loader {
     this.#firstDamaged = Math.min(this.#firstDamaged, damaged?.baseOffset ?? Infinity);
   }
 
-  #findSegments(): void {
+  #findSegments(repairedNames: readonly string[]): void {
     const { context, config, logStartOffset } = this.#options;
     const { fs } = context;
     const directory = context.directory.path;
-    this.#findSyncedOffsets();
+    this.#findSyncedOffsets(repairedNames);
     const marked = this.#segments.firstMarker.baseOffset;
     const synced = {
       startOffset: logStartOffset,
       endOffset: this.#options.isDurableOffsetUnknown ? Infinity : this.#syncedOffset,
     };
-    const isFirstLost = marked !== null && recreateFirstSegment(context, marked, synced);
-    const names = fs.list(directory);
+    const isFirstLost = marked !== null && recreateFirstSegment(context, repairedNames, marked, synced);
+    const names = isFirstLost ? fs.list(directory) : repairedNames;
     const bases = baseOffsetsIn(names);
     const known = new Set(bases);
     // If the active segment's `.log` file is missing, save its transaction index, so that the salvage knows the lost abort
@@ -354,9 +372,8 @@ class Loader {
   }
 
   /** Collects the evidence of syncs that does not depend on the checkpoints. */
-  #findSyncedOffsets(): void {
+  #findSyncedOffsets(names: readonly string[]): void {
     const { context, hadCleanShutdown, hadOlderWriter, recoveryPoint } = this.#options;
-    const names = context.fs.list(context.directory.path);
     const bases = baseOffsetsIn(names);
     if (hadCleanShutdown) this.#syncedSegmentsEnd = bases.at(-1) ?? 0;
     else if (!hadOlderWriter) this.#syncedSegmentsEnd = endOfSyncedSegments(context, bases);
@@ -431,6 +448,7 @@ class Loader {
     this.#segments.endOffset = this.#segments.active.indexes.nextOffset;
     this.#segments.active.becomeActive(this.#segments.active.indexes);
     this.#producers.endOffset = this.#segments.endOffset;
+    this.#segments.active.isInherited = !this.#options.context.directory.isNew;
   }
 
   /**

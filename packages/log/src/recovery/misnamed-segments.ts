@@ -54,10 +54,17 @@ interface SegmentFile {
 /** Matches a segment's name, even if its digits or one character of its suffix have changed. */
 const segmentLike = /^(.{20}\.log|\d{20}(.log|\..og|\.l.g|\.lo.))$/su;
 
-/** Also removes an empty segment beyond the end of a cleanly closed log. Rejects with StorageError. */
-export async function restoreSegmentNames(context: SegmentContext, evidence: NameEvidence): Promise<void> {
+/**
+ * Also removes an empty segment beyond the end of a cleanly closed log. Returns whether any name has changed. Rejects with
+ * StorageError.
+ */
+export async function restoreSegmentNames(
+  context: SegmentContext,
+  names: readonly string[],
+  evidence: NameEvidence,
+): Promise<boolean> {
   const { fs, directory } = context;
-  const names = fs.list(directory.path);
+  let hasChanged = false;
   const indexed = new Set(offsetsIn(names, timeIndexSuffix));
   const suspects = names.filter((name) => segmentLike.test(name) && !indexed.has(offsetOfFileName(name, logSuffix) ?? -1));
   for (const name of suspects) {
@@ -80,7 +87,9 @@ export async function restoreSegmentNames(context: SegmentContext, evidence: Nam
     if (isStray) fs.unlink(path);
     else fs.rename(path, join(directory.path, trueName));
     directory.syncNow();
+    hasChanged = true;
   }
+  return hasChanged;
 }
 
 /** Returns the true base offset of a file that has batches, or null if its name should stay. */

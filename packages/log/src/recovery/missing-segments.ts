@@ -37,8 +37,8 @@ export interface SyncedRange {
  * Removes the other files of segments that were being deleted, and returns the base offsets of those segments. Call this before
  * the `.deleted` files are removed, because only they explain the others. Throws StorageError.
  */
-export function finishDeletions({ fs, directory }: SegmentContext): Set<Offset> {
-  const names = new Set(fs.list(directory.path));
+export function finishDeletions({ fs, directory }: SegmentContext, fileNames: readonly string[]): Set<Offset> {
+  const names = new Set(fileNames);
   // Count the `.deleted` logs that lack a `.deleted` time index, which shows an unfinished deletion. A complete pair may belong
   // to an earlier segment with the same base offset, because compaction reuses base offsets.
   const unpairedLogs = new Map<Offset, number>();
@@ -57,10 +57,17 @@ export function finishDeletions({ fs, directory }: SegmentContext): Set<Offset> 
   return new Set(unpairedLogs.keys());
 }
 
-/** Creates an empty `.log` file for each missing segment, so that it is treated as emptied. Rejects with StorageError. */
-export async function recreateMissingSegments(context: SegmentContext, logStartOffset: Offset): Promise<void> {
+/**
+ * Creates an empty `.log` file for each missing segment, so that it is treated as emptied. Returns whether it created any.
+ * Rejects with StorageError.
+ */
+export async function recreateMissingSegments(
+  context: SegmentContext,
+  names: readonly string[],
+  logStartOffset: Offset,
+): Promise<boolean> {
   const { fs, directory } = context;
-  const names = fs.list(directory.path);
+  let hasCreated = false;
   const basesOf = (suffix: string): Offset[] =>
     names.flatMap((name) => offsetOfFileName(name, suffix) ?? []).sort((a, b) => a - b);
   const bases = basesOf(logSuffix);
@@ -75,15 +82,22 @@ export async function recreateMissingSegments(context: SegmentContext, logStartO
     saveSyncedOffset(fs, directory.path, next);
     fs.close(fs.open(join(directory.path, segmentFileName(base, logSuffix)), 'write'));
     directory.syncNow();
+    hasCreated = true;
   }
+  return hasCreated;
 }
 
 /**
  * Creates an empty `.log` file if the first segment, at `baseOffset`, is missing although it had synced records. Returns whether
  * it did. Throws StorageError.
  */
-export function recreateFirstSegment({ fs, directory }: SegmentContext, baseOffset: Offset, synced: SyncedRange): boolean {
-  const bases = fs.list(directory.path).flatMap((name) => offsetOfFileName(name, logSuffix) ?? []);
+export function recreateFirstSegment(
+  { fs, directory }: SegmentContext,
+  names: readonly string[],
+  baseOffset: Offset,
+  synced: SyncedRange,
+): boolean {
+  const bases = names.flatMap((name) => offsetOfFileName(name, logSuffix) ?? []);
   const next = bases.reduce((lowest, base) => Math.min(lowest, base), Infinity);
   if (next <= Math.max(baseOffset, synced.startOffset) || next > synced.endOffset || bases.length === 0) return false;
   fs.close(fs.open(join(directory.path, segmentFileName(baseOffset, logSuffix)), 'write'));

@@ -14,6 +14,11 @@ import { readIntactBatches } from '../segment/intact-batches.ts';
 import { cleanedSuffix, deletedSuffix, logSuffix, segmentSuffixes, swapSuffix } from '../files/file-names.ts';
 import type { Fs } from '../disk/fs.ts';
 
+/** Whether the file belongs to a compaction or deletion that has not finished. */
+export function isTransitional(name: string): boolean {
+  return name.endsWith(deletedSuffix) || name.endsWith(cleanedSuffix) || name.endsWith(swapSuffix);
+}
+
 export async function recoverInterruptedSwaps(fs: Fs, directory: string): Promise<void> {
   const names = fs.list(directory);
   const leftOver = names.filter((name) => name.endsWith(deletedSuffix) || name.endsWith(cleanedSuffix));

@@ -140,7 +140,7 @@ export function scanHeadersNow(
   range: { start: BytePosition; end: BytePosition },
   visit: BatchVisitor,
 ): BytePosition {
-  const window = new Uint8Array(windowBytes);
+  const window = new Uint8Array(Math.max(0, Math.min(windowBytes, range.end - range.start)));
   let windowStart = 0;
   let filled = 0;
   let position = range.start;

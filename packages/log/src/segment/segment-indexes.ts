@@ -120,8 +120,8 @@ export async function loadIndexes(log: IndexedLog): Promise<LoadedIndexes> {
   if (indexes === null || !(await agreesWithLog(log, indexes))) return { indexes: await rebuildIndexes(log), wereRebuilt: true };
   if (!(await isConfirmedByBatch(log, indexes, indexes.times.lastEntry())))
     return { indexes: await rebuildIndexes(log), wereRebuilt: true };
-  // The validation scan started near the end of the segment, so read the first timestamp separately.
-  indexes.firstTimestamp = await firstTimestampOf(log);
+  // The validation scan started at the last index entry, if there is one, so it has not seen the first timestamp.
+  if (indexes.offsets.count > 0) indexes.firstTimestamp = await firstTimestampOf(log);
   return { indexes, wereRebuilt: false };
 }
 

@@ -65,6 +65,8 @@ export class Segment {
   hasUnsavedIndexes = false;
   /** True if the file has an unsynced truncation, which a crash could undo. */
   hasUnsyncedTruncation = false;
+  /** True from recovery until the next sync. The killed process may have truncated the file without syncing it. */
+  isInherited = false;
   /** True if the file was truncated, or a failed append was rolled back, and the next append must sync it first. */
   #mayGrowBack = false;
   /** True if the segment is sealed and its indexes are saved, but its size file is not. */
@@ -221,6 +223,7 @@ export class Segment {
     if (this.#isDeleted) return;
     this.#pins++;
     try {
+      this.isInherited = false;
       this.hasUnsyncedTruncation = false;
       await this.context.fs.dataSync(this.file());
     } finally {
@@ -380,8 +383,11 @@ export class Segment {
     this.aborted.truncateTo(indexes.nextOffset);
   }
 
-  /** Writes the index files and syncs them, off the event loop. */
-  async saveIndexes(): Promise<void> {
+  /**
+   * Writes the index files and syncs them, off the event loop. Without `isSynced`, a power loss may damage the offset and time
+   * indexes, which are then rebuilt (B4).
+   */
+  async saveIndexes({ isSynced = true } = {}): Promise<void> {
     if (!this.hasUnsavedIndexes || this.#isDeleted) return;
     const indexes = await this.acquire();
     try {
@@ -406,8 +412,8 @@ export class Segment {
       if (indexes.isPartial) return;
       // Write the offset and time indexes last, because recovery takes a time index as proof that the transaction index was
       // saved.
-      await this.#saveFile(offsetIndexSuffix, [indexes.offsets.toBytes().slice()]);
-      await this.#saveFile(timeIndexSuffix, [indexes.times.toBytes().slice()]);
+      await this.#saveFile(offsetIndexSuffix, [indexes.offsets.toBytes().slice()], isSynced);
+      await this.#saveFile(timeIndexSuffix, [indexes.times.toBytes().slice()], isSynced);
       this.#hasUnsavedSize = isSealed && truncations === this.#truncations;
     } catch (error) {
       this.hasUnsavedIndexes = true;
@@ -447,7 +453,7 @@ export class Segment {
     await this.#saveFile(hasAbortsSuffix, []);
   }
 
-  async #saveFile(suffix: string, chunks: Iterable<Uint8Array>): Promise<void> {
+  async #saveFile(suffix: string, chunks: Iterable<Uint8Array>, isSynced = true): Promise<void> {
     const { fs } = this.context;
     if (this.#isDeleted) return;
     const file = fs.open(this.path(suffix), 'write');
@@ -455,7 +461,7 @@ export class Segment {
       fs.truncate(file, 0);
       let position = 0;
       for (const chunk of chunks) if (chunk.length > 0) position += writeFully(fs, file, [chunk], position);
-      await fs.dataSync(file);
+      if (isSynced) await fs.dataSync(file);
     } finally {
       fs.close(file);
     }

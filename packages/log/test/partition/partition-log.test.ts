@@ -419,9 +419,9 @@ test('B6: concurrent writes of the leader epoch checkpoint on a slow disk are se
   await flusher.whenIdle();
   await log.upkeep.writeLeaderEpochs();
   fs.holdSyncs = true;
-  log.assignEpochStartOffset(3, 1);
+  append(log, batchOf(['b']), 3);
   const first = log.upkeep.writeLeaderEpochs();
-  log.assignEpochStartOffset(4, 1);
+  append(log, batchOf(['c']), 4);
   const second = log.upkeep.writeLeaderEpochs();
   let isThirdDone = false;
   const third = log.upkeep.writeLeaderEpochs().then(() => (isThirdDone = true));
@@ -431,7 +431,7 @@ test('B6: concurrent writes of the leader epoch checkpoint on a slow disk are se
   fs.releaseSyncs();
   await Promise.all([first, second, third]);
   const written = fs.contentOf(join(log.directory, 'leader-epoch-checkpoint'));
-  assert.equal(Buffer.from(written ?? []).toString(), '0\n2\n0 0\n4 1\n');
+  assert.equal(Buffer.from(written ?? []).toString(), '0\n3\n0 0\n3 1\n4 2\n');
 });
 
 test('B9: a read error takes the log offline, so that another replica can lead', async () => {

@@ -7,6 +7,7 @@
  */
 import { during, rethrowIfAssertion, settleWork, type Timer, type Timers } from '@jackdaw/base';
 import type { LogDirectory, PartitionLog } from '@jackdaw/log';
+import { sleep } from '../../runtime/time/sleep.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { MaintainedBroker } from './maintained-broker.ts';
 import { failIsolatedProducers } from '../replica/isolated-leader.ts';
@@ -147,7 +148,14 @@ export class Maintenance {
       ...inEachDirectory({
         name: 'recovery point checkpoint',
         intervalMs: () => view.number('log.flush.offset.checkpoint.interval.ms'),
-        run: (directory) => directory.checkpointRecoveryPoints(),
+        run: (directory) => {
+          // Limit the paced work, because the recovery points of the busy logs are written only after it.
+          const deadlineMs = broker.clock.monotonicMs() + view.number('log.flush.offset.checkpoint.interval.ms');
+          return directory.checkpointRecoveryPoints({
+            sleep: (delayMs) => sleep(this.#options.timers, delayMs),
+            shouldContinue: () => !this.#isClosed && broker.clock.monotonicMs() < deadlineMs,
+          });
+        },
       }),
       {
         name: 'flush',
