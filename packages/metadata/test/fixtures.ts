@@ -59,6 +59,7 @@ export function heartbeatBody(
     logPositions: [],
     unreachedBrokers: [],
     uncommittedTails: [],
+    busyPartitions: [],
     laggingReplicas: [],
     slowestLogDir: '',
     fsyncMs: 0,

@@ -33,8 +33,8 @@ export class FollowerProgress {
   /** The last monotonic time at which the follower is known to have been caught up. */
   lastCaughtUpMs: number;
   /**
-   * Whether the follower has reported since it was last removed from the ISR. A silent follower must not be re-added on the
-   * basis of its old position.
+   * Whether the follower has reported since the leader last removed it from the ISR, and since its last fetch ended. A silent or
+   * dead follower must not be re-added on the basis of its old position.
    */
   hasReportedSinceLeft = false;
   /** The number of streams on which the follower is fetching. It has two if it reconnects before its old stream has ended. */
@@ -74,6 +74,11 @@ export class FollowerProgress {
   forgetDueOffset(leaderEndOffset: Offset): void {
     if (this.#dueSample !== null && this.durableOffset >= leaderEndOffset) this.hasReportedSinceLeft = true;
     this.#dueSample = null;
+  }
+
+  /** A follower that is alive opens another fetch, which begins with a report. */
+  onFetchClosed(): void {
+    if (--this.openFetches === 0) this.hasReportedSinceLeft = false;
   }
 
   onReport(position: FollowerPosition, leaderEndOffset: Offset, nowMs: number): void {

@@ -89,6 +89,8 @@ export class LagMonitor {
   /** When each disk last advanced in a sampled partition. Entries older than `minStallMs` are dropped. */
   readonly #progressMs = new Map<string, number>();
   readonly #openingBrokers = new Set<NodeId>();
+  /** When each follower last started to fetch a partition. Bounded by the number of brokers. */
+  readonly #lastOpenedMs = new Map<NodeId, number>();
   readonly #histories = new Map<string, DiskHistory>();
   /** When healthy replicas will have stored the first writes to all new partitions. */
   #firstWritesDueMs = Number.NEGATIVE_INFINITY;
@@ -121,8 +123,13 @@ export class LagMonitor {
   }
 
   /** Called when a follower starts to fetch a partition. It may be opening thousands, so its lag in the others proves little. */
-  onFetchOpened(brokerId: NodeId): void {
+  onFetchOpened(brokerId: NodeId, nowMs: number): void {
     this.#openingBrokers.add(brokerId);
+    this.#lastOpenedMs.set(brokerId, nowMs);
+  }
+
+  lastOpenedMs(brokerId: NodeId): number {
+    return this.#lastOpenedMs.get(brokerId) ?? Number.NEGATIVE_INFINITY;
   }
 
   /**

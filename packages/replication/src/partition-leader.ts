@@ -375,7 +375,7 @@ export class PartitionLeader {
     assert(position.durableOffset <= position.fetchOffset, 'durable is not beyond the end');
     if (position.fetchOffset > this.#log.logEndOffset || this.#isFromReplacedProcess(progress, position)) return;
     if (position.durableOffset < progress.durableOffset) this.#unsettle(nowMs);
-    if (!progress.hasReported) this.#lagMonitor?.onFetchOpened(brokerId);
+    if (!progress.hasReported) this.#lagMonitor?.onFetchOpened(brokerId, nowMs);
     this.#sampler?.onDurable(brokerId, position.durableOffset, nowMs);
     progress.onReport(position, this.#log.logEndOffset, nowMs);
     this.maybeAdvanceHighWatermark(nowMs);
@@ -396,6 +396,7 @@ export class PartitionLeader {
   maybeProposeIsr(nowMs: number, options: { isRecovering?: boolean } = {}): IsrProposal | null {
     this.#sampler?.checkLastAppend(this.#highWatermark, nowMs);
     for (const progress of this.#followers.values()) progress.observe(this.#log.logEndOffset, nowMs);
+    if (this.#log.logEndOffset === 0) this.#excuseQueuedFollowers();
     if (this.#isr.hasPendingChange || this.#resignedWith !== null) return null;
     if (buggify('replication: ISR change put off')) return null;
     const proposed = this.#replicas.filter((id) => this.#belongsToIsr(id, nowMs));
@@ -409,6 +410,17 @@ export class PartitionLeader {
     for (const id of committed) if (!proposed.includes(id)) this.#onRemovedFromIsr(id);
     this.#isr.propose(proposed);
     return this.pendingProposal();
+  }
+
+  /**
+   * A follower may have thousands of new logs to create before it gets to this one. While the partition is empty, such a follower
+   * lacks nothing, and counts as caught up for as long as it keeps starting to fetch other partitions (A16).
+   */
+  #excuseQueuedFollowers(): void {
+    for (const progress of this.#followers.values()) {
+      if (progress.hasReported || this.#lagMonitor === null) continue;
+      progress.lastCaughtUpMs = Math.max(progress.lastCaughtUpMs, this.#lagMonitor.lastOpenedMs(progress.brokerId));
+    }
   }
 
   #onRemovedFromIsr(id: NodeId): void {
@@ -604,7 +616,8 @@ export class PartitionLeader {
   }
 
   #isAboutToJoin(progress: FollowerProgress, nowMs: number): boolean {
-    if (!progress.hasReported || !this.#isEligible(progress)) return false;
+    // The controller removes a dead broker from its ISRs before it fences it. Writes must not wait for that broker meanwhile.
+    if (!progress.hasReportedSinceLeft || !this.#isEligible(progress)) return false;
     return progress.isCaughtUp(this.#log.logEndOffset, nowMs, this.#config.replicaLagTimeMaxMs());
   }
 

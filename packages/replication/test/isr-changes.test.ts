@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
-import type { IsrProposal } from '../src/index.ts';
+import { LagMonitor, type IsrProposal } from '../src/index.ts';
 import { MemoryLog } from './memory-log.ts';
 import { lagTimeMaxMs, leaderFixture, stateOf, type LeaderFixture } from './partition-fixture.ts';
 
@@ -261,4 +261,48 @@ test('A16: a follower that is stuck at a stalled high watermark does not flap in
   }
   report(2, 3, { nowMs: late + 100 });
   assert.deepEqual(members(leader.maybeProposeIsr(late + 100)), [1, 2]);
+});
+
+test('A14: a follower whose fetch has ended is neither awaited nor proposed once the controller has removed it', () => {
+  const { leader, append, report } = leaderFixture();
+  const progress = leader.follower(3) ?? assert.fail();
+  progress.openFetches++;
+  for (const id of [2, 3]) report(id, 0);
+  progress.onFetchClosed();
+  leader.onMetadata(stateOf({ isr: [1, 2], partitionEpoch: 11 }), 0);
+  assert.equal(leader.maybeProposeIsr(0), null);
+  append(1);
+  report(2, 1);
+  assert.equal(leader.highWatermark, 1);
+  report(3, 1);
+  assert.deepEqual(members(leader.maybeProposeIsr(0)), [1, 2, 3]);
+});
+
+test('A14: a live follower rejoins an idle partition although its report arrived before the news of its removal', () => {
+  const { leader, report } = leaderFixture();
+  for (const id of [2, 3]) report(id, 0);
+  leader.onMetadata(stateOf({ isr: [1, 2], partitionEpoch: 11 }), 0);
+  assert.deepEqual(members(leader.maybeProposeIsr(0)), [1, 2, 3]);
+});
+
+/** Creates a new partition whose followers have not started to fetch it. Both start to fetch another one at `openedMs`. */
+function withQueuedFollowers(openedMs: number, records = 0): LeaderFixture {
+  const lagMonitor = new LagMonitor();
+  const fixture = leaderFixture({ lagMonitor });
+  fixture.append(records);
+  const other = leaderFixture({ lagMonitor });
+  for (const id of [2, 3]) other.report(id, 0, { nowMs: openedMs });
+  return fixture;
+}
+
+test('A16: a follower that is still creating other logs stays in the ISR of an empty partition', () => {
+  const { leader, append } = withQueuedFollowers(2 * lagTimeMaxMs);
+  assert.equal(leader.maybeProposeIsr(2 * lagTimeMaxMs), null);
+  append(1, 2 * lagTimeMaxMs);
+  assert.equal(leader.maybeProposeIsr(3 * lagTimeMaxMs), null);
+});
+
+test('A16: a follower that has not fetched leaves the ISR if it creates no more logs, or if the partition has records', () => {
+  assert.deepEqual(members(withQueuedFollowers(1).leader.maybeProposeIsr(lagTimeMaxMs + 2)), [1]);
+  assert.deepEqual(members(withQueuedFollowers(lagTimeMaxMs, 1).leader.maybeProposeIsr(lagTimeMaxMs + 1)), [1]);
 });

@@ -93,6 +93,7 @@ export function heartbeatBody(brokerId: number, brokerEpoch: number): object {
     logPositions: [],
     unreachedBrokers: [],
     uncommittedTails: [],
+    busyPartitions: [],
     laggingReplicas: [],
     offlineLogDirs: [],
     cordonedLogDirs: null,

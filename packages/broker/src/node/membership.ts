@@ -23,7 +23,7 @@ import { maxProbeMs, PeerProbe } from '../core/quorum/peer-probe.ts';
 
 export interface MembershipOptions extends Pick<
   BrokerLifecycleOptions,
-  'recovery' | 'logPosition' | 'sickness' | 'uncommittedTails'
+  'recovery' | 'logPosition' | 'sickness' | 'uncommittedTails' | 'busyPartitions'
 > {
   readonly config: BrokerConfig;
   readonly platform: Platform;
@@ -91,6 +91,7 @@ export class Membership {
       sickness: this.#options.sickness,
       recovery: this.#options.recovery,
       uncommittedTails: this.#options.uncommittedTails,
+      busyPartitions: this.#options.busyPartitions,
       logPosition: this.#options.logPosition,
       nodeId: config.nodeId,
       clock: platform.clock,

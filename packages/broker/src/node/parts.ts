@@ -317,6 +317,7 @@ export class NodeParts {
         hasJustRestarted: () => registration.hasJustRestarted,
       },
       uncommittedTails: () => replica.tails.report,
+      busyPartitions: () => replica.replicas.busy.takeReport(),
       logPosition: ({ topicId, partition }) => replica.replicas.logPosition(topicId, partition),
       onRegistered: (brokerEpoch) => {
         registration.onRegistered(brokerEpoch);

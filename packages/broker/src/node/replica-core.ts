@@ -221,6 +221,8 @@ export class ReplicaCore {
         onFailure: (partition, error) => log.onFollowFailure(partition, error),
         onStreamEnd: (leaderId, reason) => {
           this.#options.onLeaderLost(leaderId);
+          // A failover may follow, and should know of the partitions that have become busy since the last heartbeat.
+          if (this.replicas.busy.hasNews) this.#options.onNews();
           log.warnRateLimited({ leaderId, reason }, `replication stream to broker ${leaderId} ended`);
         },
       },

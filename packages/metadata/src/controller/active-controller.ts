@@ -19,12 +19,13 @@ import { Balancer } from './balancer.ts';
 import { BrokerHeartbeats } from './broker-heartbeats.ts';
 import { BrokerReachability } from './broker-reachability.ts';
 import { BrokerReports } from './broker-reports.ts';
+import { BusyHints } from './busy-hints.ts';
 import { CrashElections } from './crash-elections.ts';
 import { operationByKey } from './dispatch.ts';
 import { removeExpiredTokens } from './delegation-tokens.ts';
 import { controllerConfigView } from './effective-config.ts';
 import { LeaderReturns } from './leader-returns.ts';
-import { maxChangesAtOnce } from './many-partitions.ts';
+import { changesInDecision, maxChangesAtOnce } from './many-partitions.ts';
 import type {
   ControllerContext,
   ControllerDecision,
@@ -90,11 +91,12 @@ export class ActiveController {
   readonly #crashElections: CrashElections;
   readonly #sickBrokers: SickBrokers;
   readonly #successors: SuccessorHints;
+  readonly #busyHints = new BusyHints();
   readonly #balancer = new Balancer();
   readonly #maxEntryBytes: number;
   /** Incremental operations that are still in progress. */
   readonly #inProgress: Record<'elections' | 'fencing' | 'sidelining', Generator<OperationResult<null>, void> | null>;
-  /** Set when leaderless partitions may have become electable, for example after a broker was unfenced. */
+  /** Set when any leaderless partition may have become electable, for example after a broker was unfenced. */
   #needsElections = false;
   /** The image's index when partitions were last moved off sidelined brokers. */
   #relievedIndex: RaftIndex = -1;
@@ -184,10 +186,10 @@ export class ActiveController {
       const error = apiError('POLICY_VIOLATION', 'Unable to perform excessively large batch operation.');
       return { entries: [], records: [], events: [], response: operation.errorResponse(error, request.body) };
     }
-    const canElect =
-      result.events.some(({ type }) => type === 'broker-unfenced') || this.#crashElections.takeRetry(request.nowMs);
-    this.#needsElections ||= canElect;
     const decision = this.#withQueueMarks(this.#propose(result, parts, request), request);
+    const affectsAll = this.#crashElections.takeBrokerChange() || result.events.some(({ type }) => type === 'broker-unfenced');
+    this.#needsElections ||= affectsAll;
+    const canElect = this.#crashElections.pollDue(request.nowMs) || affectsAll;
     return { ...decision, response: result.response, ...(canElect && { isPart: true }) };
   }
 
@@ -240,27 +242,34 @@ export class ActiveController {
     };
   }
 
-  /** Continues fencing, sidelining and electing missing leaders. Returns true if it reached the per-turn limit on changes. */
+  /** Continues fencing, sidelining and electing missing leaders. Returns true if more of that work is due. */
   #continueIncrementalWork(moment: ControllerMoment, decide: Decide): boolean {
     this.#inProgress.fencing ??= fenceStaleBrokers(this.#image, this.#context(moment, newestVersion));
-    if (this.#needsElections && this.#inProgress.elections === null) {
-      this.#needsElections = false;
-      this.#inProgress.elections = electMissingLeaders(this.#image, this.#context(moment, newestVersion));
-    }
+    this.#inProgress.elections ??= this.#maybeBeginElections(moment);
     if (this.#relievedIndex !== this.#image.appliedIndex && this.#inProgress.sidelining === null) {
       this.#relievedIndex = this.#image.appliedIndex;
       this.#inProgress.sidelining = relieveSidelinedBrokers(this.#image, this.#context(moment, newestVersion));
     }
-    let changes = 0;
+    // Count the examined partitions, not the records, because an election that has to wait takes as long as one that succeeds.
+    let budget = changesInDecision();
     for (const kind of ['fencing', 'elections', 'sidelining'] as const) {
       for (let step = this.#inProgress[kind]?.next(); step?.done === false; step = this.#inProgress[kind]?.next()) {
         const { value } = step;
-        changes += decide(() => value).records.length;
-        if (changes >= maxChangesAtOnce) return true;
+        decide(() => value);
+        budget -= value.examined ?? value.records.length;
+        if (budget <= 0) return true;
       }
       this.#inProgress[kind] = null;
     }
-    return false;
+    return this.#needsElections || this.#crashElections.pollDue(moment.nowMs);
+  }
+
+  #maybeBeginElections(moment: ControllerMoment): Generator<OperationResult<null>, void> | null {
+    const due = this.#crashElections.takeDue();
+    const isForAll = this.#needsElections;
+    this.#needsElections = false;
+    if (!isForAll && due.length === 0) return null;
+    return electMissingLeaders(this.#image, this.#context(moment, newestVersion), isForAll ? undefined : due);
   }
 
   /** Runs only the most overdue periodic task, because each scans all partitions. Returns true if another is also due. */
@@ -306,6 +315,7 @@ export class ActiveController {
       crashElections: this.#crashElections,
       sickBrokers: this.#sickBrokers,
       successors: this.#successors,
+      busyHints: this.#busyHints,
     };
     return { nowMs, nextIndex, apiVersion, prng, newUuid, settings, controllerId, ...tables, principal: '' };
   }

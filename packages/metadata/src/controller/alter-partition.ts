@@ -16,6 +16,7 @@ import { leaderRecovered, leaderRecovering } from '../records.ts';
 import { canSpare } from '../sideline.ts';
 import type { ApiError } from './api-error.ts';
 import { checkBrokerEpoch } from './broker-changes.ts';
+import type { BrokerHeartbeats } from './broker-heartbeats.ts';
 import { Decision } from './decision.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
@@ -45,7 +46,14 @@ export function alterPartition(
     const topic = image.topicsById.get(topicId);
     const results = partitions.map((partition) => {
       if (topic === undefined) return failed(partition, ErrorCode.UNKNOWN_TOPIC_ID);
-      const proposal = { image, topic, partition, leader: request.brokerId, isr: isrOf(partition, hasEpochs) };
+      const proposal = {
+        image,
+        heartbeats: context.heartbeats,
+        topic,
+        partition,
+        leader: request.brokerId,
+        isr: isrOf(partition, hasEpochs),
+      };
       return alterOne(decision, proposal);
     });
     return { topicId, partitions: results };
@@ -59,6 +67,7 @@ export function failedAlterPartition(error: ApiError): Response {
 
 interface Proposal {
   readonly image: MetadataImage;
+  readonly heartbeats: BrokerHeartbeats;
   readonly topic: TopicImage;
   readonly partition: AlteredPartition;
   /** The broker that sent the request. */
@@ -121,13 +130,14 @@ function checkProposal(before: PartitionRegistration, { partition, isr }: Propos
   return null;
 }
 
-function checkMembers(before: PartitionRegistration, { image, isr }: Proposal): ErrorCode | null {
+function checkMembers(before: PartitionRegistration, { image, heartbeats, isr }: Proposal): ErrorCode | null {
   const isIneligible = ({ brokerId, brokerEpoch }: Member): boolean => {
     if (!image.isActiveBroker(brokerId)) return true;
     const broker = image.brokers.get(brokerId);
     // The leader's view of the replica may predate a disk failure.
     const isOnline = broker !== undefined && isDirectoryOnline(broker, directoryOf(before, brokerId));
-    if (!before.isr.includes(brokerId) && !isOnline) return true;
+    // A broker without a session is being fenced. The record that says so follows the last of its partitions.
+    if (!before.isr.includes(brokerId) && !(isOnline && heartbeats.hasSession(brokerId))) return true;
     return brokerEpoch !== -1 && broker?.brokerEpoch !== brokerEpoch;
   };
   const hasIneligible = isr.some(isIneligible);

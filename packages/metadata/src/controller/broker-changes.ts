@@ -58,7 +58,8 @@ export function unfenceBroker(image: MetadataImage, decision: Decision, { broker
   const isAlive = (id: NodeId): boolean => id === brokerId || image.isActiveBroker(id);
   let left = changesInDecision();
   for (const [topic, partitionId] of partitionsWhere(image, ({ leader }) => leader === noLeader)) {
-    if (decision.changePartition(topic, partitionId, { isAlive }) !== null && --left === 0) break;
+    decision.changePartition(topic, partitionId, { isAlive });
+    if (--left === 0) break;
   }
 }
 
@@ -114,6 +115,7 @@ export function changesAfterShutdown(
   if (!image.isElrEnabled() || isClean) return leavingIsrs(image, brokerId);
   const isAlive = (id: NodeId): boolean => id !== brokerId && image.isActiveBroker(id);
   return {
+    leavingId: brokerId,
     matches: ({ isr, elr }) => isr.includes(brokerId) || elr.includes(brokerId),
     change: (decision, [topic, partitionId, before]) => {
       if (before.elr.includes(brokerId)) sometimes('controller: eligible replica lost its tail');
@@ -137,6 +139,7 @@ export function leavingIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges
   const machine = image.brokers.get(brokerId)?.machine ?? null;
   const isGoodSuccessor = (id: NodeId): boolean => machine === null || image.brokers.get(id)?.machine !== machine;
   return {
+    leavingId: brokerId,
     matches: ({ isr, leader }) => isr.includes(brokerId) && !(isLastKept && isr.length === 1 && leader === noLeader),
     change: (decision, [topic, partitionId, before]) => {
       const isr = before.isr.filter((id) => id !== brokerId);

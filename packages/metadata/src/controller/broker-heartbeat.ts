@@ -48,6 +48,7 @@ export function brokerHeartbeat(
   context.reachability.record(brokerId, request.unreachedBrokers);
   context.sickBrokers.record(brokerId, request, context.nowMs);
   context.successors.record(request, context.nowMs);
+  context.busyHints.record(request);
   const next = nextState(image, request, { context, broker });
   changeState(image, decision, broker, next, fencingReason(request, broker));
   context.heartbeats.setMetadataIndex(brokerId, request.currentMetadataOffset);

@@ -68,6 +68,11 @@ export class BrokerHeartbeats {
     this.#sessions.delete(brokerId);
   }
 
+  /** False for an unfenced broker only while the controller is removing it from its partitions in order to fence it. */
+  hasSession(brokerId: NodeId): boolean {
+    return this.#sessions.has(brokerId);
+  }
+
   /** Whether this broker epoch has an unexpired session. If so, no other process may register with its id (E13). */
   hasValidSession(brokerId: NodeId, brokerEpoch: number, nowMs: number): boolean {
     const session = this.#sessions.get(brokerId);

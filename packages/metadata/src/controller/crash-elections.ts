@@ -37,7 +37,7 @@ export interface CrashElection extends LeaderlessPartition {
   readonly nowMs: number;
 }
 
-interface PartitionId {
+export interface PartitionId {
   readonly topicId: string;
   readonly partition: number;
 }
@@ -48,6 +48,8 @@ interface PendingElection extends PartitionId {
   /** The candidate's broker epoch when `deadlineMs` was set. If the candidate's epoch changes, the deadline is reset. */
   candidateEpoch: number;
   deadlineMs: number;
+  /** When to retry the election if nothing happens that concerns it. */
+  retryMs: number;
   readonly positions: Map<NodeId, { readonly brokerEpoch: number; readonly position: LogPosition }>;
 }
 
@@ -56,8 +58,10 @@ interface PendingElection extends PartitionId {
  * election.
  */
 const maxPositionsPerHeartbeat = 1_000;
-/** How often pending elections are retried when no report has arrived. */
+/** How often elections that are past their deadlines are retried when no report has arrived. */
 const retryIntervalMs = 500;
+/** With more pending elections than this, the interval grows in proportion, so that blocked elections cost a bounded time. */
+const maxRetriesPerInterval = 1_000;
 
 export class CrashElections {
   readonly #image: MetadataImage;
@@ -69,7 +73,11 @@ export class CrashElections {
   readonly #pending = new Map<string, PendingElection>();
   /** One event for each set of brokers that elections are waiting for. */
   readonly #events = new Map<string, ControllerEvent>();
-  #nextRetryMs = Number.NEGATIVE_INFINITY;
+  /** The pending elections that have a new log position or are due for a retry. */
+  readonly #due = new Set<PendingElection>();
+  #nextScanMs = Number.NEGATIVE_INFINITY;
+  /** The state of the brokers at the last call of `takeBrokerChange`, or null if no election was pending. */
+  #brokerStates: string | null = null;
 
   constructor(image: MetadataImage, heartbeats: BrokerHeartbeats, timeoutMs: number) {
     this.#image = image;
@@ -79,12 +87,12 @@ export class CrashElections {
 
   /** Records a heartbeat. Call this before the heartbeat unfences its broker. */
   onHeartbeat({ brokerId, brokerEpoch, recoveryFlags, logPositions }: BrokerHeartbeatRequest): void {
-    const hasNews = logPositions.length > 0 || this.#flagsOf(brokerId) !== recoveryFlags;
-    if (hasNews) this.#nextRetryMs = Number.NEGATIVE_INFINITY;
     this.#brokers.set(brokerId, { brokerEpoch, recoveryFlags });
     for (const position of logPositions) {
       const pending = this.#pending.get(keyOf(position));
-      if (pending?.leaderEpoch === position.leaderEpoch) pending.positions.set(brokerId, { brokerEpoch, position });
+      if (pending?.leaderEpoch !== position.leaderEpoch) continue;
+      pending.positions.set(brokerId, { brokerEpoch, position });
+      this.#due.add(pending);
     }
   }
 
@@ -113,11 +121,38 @@ export class CrashElections {
     return needed;
   }
 
-  /** Whether the pending elections should be tried again now. */
-  takeRetry(nowMs: number): boolean {
-    if (this.#pending.size === 0 || nowMs < this.#nextRetryMs) return false;
-    this.#nextRetryMs = nowMs + retryIntervalMs;
-    return true;
+  /** Whether all pending elections should be tried again, because a broker has changed in a way that they depend on. */
+  takeBrokerChange(): boolean {
+    const before = this.#brokerStates;
+    this.#brokerStates = this.#pending.size === 0 ? null : this.#describeBrokers();
+    return this.#brokerStates !== null && this.#brokerStates !== before;
+  }
+
+  #describeBrokers(): string {
+    return Array.from(this.#image.brokers.values(), ({ brokerId: id, brokerEpoch, logDirs }) =>
+      [id, brokerEpoch, logDirs.length, this.#image.isActiveBroker(id), this.#isRunning(id), this.#flagsOf(id)].join(),
+    ).join(' ');
+  }
+
+  /** Marks the elections whose time for a retry has come. Returns whether `takeDue` has any. */
+  pollDue(nowMs: number): boolean {
+    if (nowMs >= this.#nextScanMs && this.#pending.size > 0) {
+      this.#nextScanMs = nowMs + retryIntervalMs;
+      const intervalMs = retryIntervalMs * Math.ceil(this.#pending.size / maxRetriesPerInterval);
+      for (const pending of this.#pending.values()) {
+        if (nowMs < pending.retryMs) continue;
+        pending.retryMs = nowMs + intervalMs;
+        this.#due.add(pending);
+      }
+    }
+    return this.#due.size > 0;
+  }
+
+  /** Returns the partitions whose elections should be tried again now, so that thousands of others need not be. */
+  takeDue(): PartitionId[] {
+    const due = [...this.#due];
+    this.#due.clear();
+    return due;
   }
 
   /**
@@ -224,12 +259,13 @@ export class CrashElections {
     const leaderEpoch = registration.leaderEpoch + (registration.leader === noLeader ? 0 : 1);
     let pending = this.#pending.get(key);
     if (pending?.leaderEpoch !== leaderEpoch) {
-      pending = { topicId, partition, leaderEpoch, candidateEpoch: -1, deadlineMs: nowMs, positions: new Map() };
+      pending = { topicId, partition, leaderEpoch, candidateEpoch: -1, deadlineMs: nowMs, retryMs: nowMs, positions: new Map() };
       this.#pending.set(key, pending);
     }
     if (pending.candidateEpoch !== this.#epochOf(candidate)) {
       pending.candidateEpoch = this.#epochOf(candidate);
       pending.deadlineMs = nowMs + this.#timeoutMs;
+      pending.retryMs = pending.deadlineMs;
     }
     return pending;
   }

@@ -12,6 +12,7 @@ import type { MetadataRecord } from '../records.ts';
 import type { BrokerHeartbeats } from './broker-heartbeats.ts';
 import type { BrokerReachability } from './broker-reachability.ts';
 import type { BrokerReports } from './broker-reports.ts';
+import type { BusyHints } from './busy-hints.ts';
 import type { CrashElections } from './crash-elections.ts';
 import type { ControllerEvent } from './events.ts';
 import type { SickBrokers } from './sick-brokers.ts';
@@ -55,6 +56,7 @@ export interface ControllerContext {
   readonly reachability: BrokerReachability;
   readonly sickBrokers: SickBrokers;
   readonly successors: SuccessorHints;
+  readonly busyHints: BusyHints;
   /** The brokers' load reports. */
   readonly reports: BrokerReports;
   readonly crashElections: CrashElections;
@@ -72,6 +74,8 @@ export interface OperationResult<Response> {
   readonly records: readonly MetadataRecord[];
   readonly response: Response;
   readonly events: readonly ControllerEvent[];
+  /** For one batch of many changes: the number of partitions that it examined, which may exceed that of its records. */
+  readonly examined?: number;
 }
 
 /** The input of `ActiveController.handle`: a decoded Kafka request, the current time and the next Raft index. */

@@ -9,8 +9,16 @@ import type { BrokerRegistration } from '../image-parts.ts';
 import { hasPreferredLeader, type PartitionRegistration } from '../partition-registration.ts';
 import { noLeader } from '../records.ts';
 import { fenceBroker, leavingIsrs } from './broker-changes.ts';
+import type { PartitionId } from './crash-elections.ts';
 import { Decision } from './decision.ts';
-import { changeAll, changeInParts, maxChangesAtOnce, partitionsWhere, type ManyChanges } from './many-partitions.ts';
+import {
+  changeEach,
+  changeInParts,
+  maxChangesAtOnce,
+  partitionsWhere,
+  type FoundPartition,
+  type ManyChanges,
+} from './many-partitions.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 /** Limits the elections per round, so that other requests are not blocked. */
@@ -18,7 +26,8 @@ export const maxElectionsPerRound = maxChangesAtOnce;
 
 /**
  * Fences brokers with expired sessions one at a time, so that each sees the effects of the previous one. A broker with many
- * partitions is handled in batches, and the last batch fences it.
+ * partitions is handled in batches, and the last batch fences it. Its session ends before the first, which keeps it out of the
+ * ISRs that it has left.
  */
 export function* fenceStaleBrokers(image: MetadataImage, context: ControllerContext): Generator<OperationResult<null>, void> {
   for (;;) {
@@ -48,9 +57,13 @@ export function* fenceStaleBrokers(image: MetadataImage, context: ControllerCont
 
 /**
  * Elects leaders for leaderless partitions that have a live replica. This also finishes elections that a previous controller
- * left incomplete.
+ * left incomplete. With `only`, the other partitions are not examined.
  */
-export function* electMissingLeaders(image: MetadataImage, context: ControllerContext): Generator<OperationResult<null>, void> {
+export function electMissingLeaders(
+  image: MetadataImage,
+  context: ControllerContext,
+  only?: readonly PartitionId[],
+): Generator<OperationResult<null>, void> {
   const leaderless: ManyChanges = {
     // Not only the ISR and ELR: the last known leader, or any replica if unclean elections are enabled, may be electable too.
     matches: ({ leader, replicas }) => leader === noLeader && replicas.some((id) => image.isActiveBroker(id)),
@@ -59,10 +72,12 @@ export function* electMissingLeaders(image: MetadataImage, context: ControllerCo
       if (elected !== null) sometimes('controller: leader elected that a former controller owed');
     },
   };
-  yield* changeInParts(image, context, leaderless);
-  const decision = new Decision(image, context);
-  changeAll(image, decision, leaderless);
-  yield decision.result(null);
+  const found = only?.flatMap(({ topicId, partition }): FoundPartition[] => {
+    const topic = image.topicsById.get(topicId);
+    const registration = topic?.partitions.get(partition);
+    return topic === undefined || registration === undefined ? [] : [[topic, partition, registration]];
+  });
+  return changeEach(image, context, leaderless, found);
 }
 
 /** Moves leaderships to the preferred replicas that can take them (`auto.leader.rebalance.enable`). */

@@ -12,7 +12,7 @@ import { directoryOf, type PartitionRegistration } from '../partition-registrati
 import { canSpare } from '../sideline.ts';
 import { fenceBroker } from './broker-changes.ts';
 import { Decision } from './decision.ts';
-import { changeAll, changeInParts, partitionsWhere, type ManyChanges } from './many-partitions.ts';
+import { changeEach, partitionsWhere, type ManyChanges } from './many-partitions.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import type { Verdict } from './sick-brokers.ts';
 
@@ -51,7 +51,7 @@ export function* relieveSidelinedBrokers(
 ): Generator<OperationResult<null>, void> {
   for (const brokerId of [...image.brokers.keys()]) {
     if (!image.isSidelined(brokerId) || !image.isActiveBroker(brokerId)) continue;
-    yield* relieveBroker(image, context, brokerId);
+    yield* changeEach(image, context, leavingSpareIsrs(image, brokerId));
     const broker = image.brokers.get(brokerId);
     const isSilent = broker?.sideline?.reason === 'silent' && context.sickBrokers.suspicions.get(brokerId)?.reason === 'silent';
     if (!isSilent || broker.fenced || isInAnyIsr(image, brokerId)) continue;
@@ -63,18 +63,6 @@ export function* relieveSidelinedBrokers(
   }
 }
 
-function* relieveBroker(
-  image: MetadataImage,
-  context: ControllerContext,
-  brokerId: NodeId,
-): Generator<OperationResult<null>, void> {
-  const changes = leavingSpareIsrs(image, brokerId);
-  yield* changeInParts(image, context, changes);
-  const decision = new Decision(image, context);
-  changeAll(image, decision, changes);
-  yield decision.result(null);
-}
-
 export function isInAnyIsr(image: MetadataImage, brokerId: NodeId): boolean {
   return partitionsWhere(image, ({ isr }) => isr.includes(brokerId)).next().done !== true;
 }
@@ -82,6 +70,7 @@ export function isInAnyIsr(image: MetadataImage, brokerId: NodeId): boolean {
 function leavingSpareIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges {
   const isAlive = (id: NodeId): boolean => id !== brokerId && image.isActiveBroker(id);
   return {
+    leavingId: brokerId,
     matches: ({ isr }) => isr.length > 1 && isr.includes(brokerId) && image.isSidelined(brokerId),
     change: (decision, [topic, partitionId, before]) => {
       const isLeader = before.leader === brokerId;

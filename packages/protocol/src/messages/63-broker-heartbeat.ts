@@ -117,6 +117,8 @@ export const brokerHeartbeatRequest = message(
         farBehindIds: tagged(0, array(int32)),
       }),
     ),
+    /** The partitions with recent or waiting writes, which a failover handles first. Never set by 0.7.0. */
+    busyPartitions: tagged(ownTag + 16, array({ topicId: uuid, partitions: array(int32) })),
   },
 );
 export type BrokerHeartbeatRequest = Body<typeof brokerHeartbeatRequest>;

@@ -17,6 +17,8 @@ interface Behind {
   /** The leader's log end offset at time `sinceMs`. The follower has not caught up to this offset yet. */
   readonly end: number;
   readonly sinceMs: number;
+  /** When the follower had last started to fetch any partition from this leader, on the leader's clock. */
+  readonly openedMs: number;
 }
 
 const drift = 1.06;
@@ -137,7 +139,8 @@ export class SessionBounds implements Family {
       if (behind === undefined) this.#behind.set(leader, (behind = new Map<number, Behind>()));
       for (const id of leader.committedIsr) {
         if (id === live.node.id) continue;
-        const lag = trackLag(behind, { id, localReplica, leader, nowMs });
+        const openedMs = live.services.replicas.lagMonitor.lastOpenedMs(id);
+        const lag = trackLag(behind, { id, localReplica, leader, nowMs, openedMs });
         if (lag === null) continue;
         const stuckMs = nowMs - Math.max(lag.sinceMs, reach.upSinceMs(live.node.id));
         if (stuckMs <= lagMs(live) * drift + slackMs + latenessMs(live.cluster) || !hasCurrentMetadata) continue;
@@ -154,18 +157,21 @@ interface LagSample {
   readonly localReplica: Partition;
   readonly leader: PartitionLeader;
   readonly nowMs: number;
+  readonly openedMs: number;
 }
 
 /**
  * Tracks how long a follower has been lagging. Returns null if the follower has caught up to the leader's log end offset as of
  * an earlier check.
  */
-function trackLag(behind: Map<number, Behind>, { id, localReplica, leader, nowMs }: LagSample): Behind | null {
+function trackLag(behind: Map<number, Behind>, { id, localReplica, leader, nowMs, openedMs }: LagSample): Behind | null {
   const end = localReplica.log?.logEndOffset ?? 0;
   const durable = leader.follower(id)?.durableOffset ?? -1;
   const known = behind.get(id);
-  if (known !== undefined && durable < known.end) return known;
-  behind.set(id, { end, sinceMs: nowMs });
+  // In an empty partition, a follower that starts to fetch other partitions is making progress.
+  const isQueued = known?.end === 0 && known.openedMs !== openedMs;
+  if (known !== undefined && durable < known.end && !isQueued) return known;
+  behind.set(id, { end, sinceMs: nowMs, openedMs });
   return null;
 }
 

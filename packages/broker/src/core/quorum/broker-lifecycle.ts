@@ -67,6 +67,7 @@ export interface BrokerLifecycleOptions {
   /** Returns the broker's machine if the controller could record it but has not, and otherwise null. */
   readonly unregisteredMachine: () => MachineInstance | null;
   readonly uncommittedTails: () => BrokerHeartbeatRequest['uncommittedTails'];
+  readonly busyPartitions: () => BrokerHeartbeatRequest['busyPartitions'];
   /** Returns the brokers that this one has not reached yet (peer-probe.ts). */
   readonly unreachedBrokers: () => readonly NodeId[];
   readonly recovery: { readonly flags: () => number; readonly hasJustRestarted: () => boolean };
@@ -393,6 +394,7 @@ export class BrokerLifecycle {
           cordonedLogDirs: this.#isCaughtUp() ? [...states.cordoned] : null,
           unreachedBrokers: [...this.#options.unreachedBrokers()],
           uncommittedTails: this.#options.uncommittedTails(),
+          busyPartitions: this.#options.busyPartitions(),
           recoveryFlags: this.#options.recovery.flags(),
           logPositions: this.#requestedPositions.flatMap((partition) => this.#options.logPosition(partition) ?? []),
           ...this.#options.load(this.#wantsSizes),

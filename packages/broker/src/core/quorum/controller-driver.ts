@@ -27,6 +27,7 @@ import { ActiveController, type ControllerDecision, type ControllerEvent, type C
 import { apiDefinitions, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { SoftState } from '@jackdaw/raft';
 import { PauseWatch } from '../../runtime/time/pause-watch.ts';
+import { sleep } from '../../runtime/time/sleep.ts';
 import { isUserRequest } from './client-requests.ts';
 import { LeadershipLostError, type QuorumDriver } from './quorum-driver.ts';
 import type { MetadataState } from './metadata-state.ts';
@@ -74,6 +75,8 @@ interface BrokenStream {
 
 /** How often to check broker sessions and leader balance. */
 const tickMs = 100;
+/** The simulated duration of one batch of changes. */
+const batchDelayMs = 3;
 
 export class ControllerDriver {
   readonly #options: ControllerDriverOptions;
@@ -156,7 +159,8 @@ export class ControllerDriver {
     while (step.done !== true) {
       const committed = this.#commit(step.value);
       committed.catch(() => undefined);
-      if (slices.isOver) await new Promise<void>(slices.next);
+      if (isBatchDelayed()) await sleep(this.#options.scheduler, batchDelayMs);
+      else if (slices.isOver) await new Promise<void>(slices.next);
       if (this.#leadingController() !== controller) {
         sometimes('broker: no decision on the rest of a request after a step-down');
         await committed;
@@ -247,7 +251,7 @@ export class ControllerDriver {
     const controller = this.#leadingController();
     if (controller === null) return;
     const decision = controller.tick(this.#moment());
-    if (decision.entries.length === 0 && decision.events.length === 0) return;
+    if (decision.entries.length === 0 && decision.events.length === 0 && decision.isPart !== true) return;
     this.#commit(decision).catch((error: unknown) => this.#onBackgroundError(error));
   }
 
@@ -255,10 +259,12 @@ export class ControllerDriver {
   #tickSoon(): void {
     if (this.#isTickPlanned) return;
     this.#isTickPlanned = true;
-    new Slices('controller tick', this.#options, { isUrgent: true }).next(() => {
+    const tick = (): void => {
       this.#isTickPlanned = false;
       this.#tick();
-    });
+    };
+    if (isBatchDelayed()) this.#options.scheduler.setTimer(batchDelayMs, tick);
+    else new Slices('controller tick', this.#options, { isUrgent: true }).next(tick);
   }
 
   #moment(): { nowMs: number; nextIndex: number } {
@@ -332,6 +338,11 @@ export class ControllerDriver {
     if (error instanceof ControllerError || error instanceof LeadershipLostError) return;
     this.#options.onError(error);
   }
+}
+
+/** A batch takes no virtual time, so the simulator needs a delay for the brokers to react to one before the next is decided. */
+function isBatchDelayed(): boolean {
+  return buggify("broker: controller's next batch is delayed");
 }
 
 function errorCodeOfProposal(kind: 'notLeader' | 'tooLarge' | 'busy'): ErrorCode {

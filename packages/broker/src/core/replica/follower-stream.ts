@@ -567,7 +567,7 @@ export class FollowerStream {
 }
 
 function detach(fetch: Fetch): void {
-  if (fetch.progress !== undefined && !fetch.isClosed) fetch.progress.openFetches--;
+  if (!fetch.isClosed) fetch.progress?.onFetchClosed();
   fetch.isClosed = true;
   fetch.debt?.cancel();
   fetch.partition.unlisten(fetch.listener);

@@ -51,6 +51,8 @@ export interface PartitionHost {
   readonly clock: Clock;
   /** By default, consumers see every committed record. */
   newVisibility?(partition: Partition): Visibility;
+  /** Called after each append as the leader. */
+  onWrite?(partition: Partition): void;
   /** Called when a batch at or after the offset fails its CRC check. */
   onCorrupt(partition: Partition, offset: Offset): void;
   onStorageFailure(partition: Partition, error: Error): void;
@@ -229,6 +231,7 @@ export class Partition {
   }
 
   #onAppended(leader: PartitionLeader, sizeBytes: number): void {
+    this.#host.onWrite?.(this);
     leader.onLocalProgress(this.#host.clock.monotonicMs());
     for (const listener of this.#listeners) listener.onAppended?.(this, sizeBytes);
   }

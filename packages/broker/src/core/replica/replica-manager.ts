@@ -11,6 +11,7 @@ import type { Clock, Offset, Timers } from '@jackdaw/base';
 import { appendReplicated, isTransientError, StorageError } from '@jackdaw/log';
 import type { LogDirectory, PartitionLog } from '@jackdaw/log';
 import { LagMonitor, PartitionFollower, PartitionLeader, type PartitionState } from '@jackdaw/replication';
+import { BusyPartitions } from './busy-partitions.ts';
 import { IncomingReplicaLimiter } from './incoming-replicas.ts';
 import { DeliveryDelay, type DeliveryDelayOptions } from './delivery-delay.ts';
 import { DueOffsets } from './due-offsets.ts';
@@ -52,6 +53,7 @@ const reopenMs = 1_000;
 
 export class ReplicaManager implements PartitionHost {
   readonly lagMonitor = new LagMonitor();
+  readonly busy: BusyPartitions;
   readonly #options: ReplicaManagerOptions;
   readonly #logs: ReplicaLogs;
   /** By topic id, then partition. */
@@ -72,6 +74,7 @@ export class ReplicaManager implements PartitionHost {
 
   constructor(options: ReplicaManagerOptions) {
     this.#options = options;
+    this.busy = new BusyPartitions(options.clock);
     this.#logs = new ReplicaLogs(options, (topicName, partition) => this.get(topicName, partition));
     this.#incoming = new IncomingReplicaLimiter(options);
     this.#recreated = new RecreatedReplicas(options.events);
@@ -195,6 +198,10 @@ export class ReplicaManager implements PartitionHost {
     return new DeliveryDelay(partition, this.#delayOptions);
   }
 
+  onWrite(localReplica: Partition): void {
+    this.busy.onWrite(localReplica);
+  }
+
   /** Called by the log flusher when the log's records are durable up to `log.durableOffset`. */
   onDurable(log: PartitionLog): void {
     const localReplica = this.#byLog.get(log);
@@ -298,6 +305,7 @@ export class ReplicaManager implements PartitionHost {
   appendAsFollower(localReplica: Partition, batches: Uint8Array): void {
     const log = localReplica.log;
     if (log === null) return;
+    this.busy.onWrite(localReplica);
     const durableBefore = log.durableOffset;
     try {
       appendReplicated(log, batches);
