@@ -1,12 +1,18 @@
 /**
  * The partitions of a fetch or a fetch session, and which of them the next read must visit.
  *
- * A session may have thousands of partitions, of which only a few receive records. A partition becomes idle when its consumer has
- * read everything and knows its offsets. Reads then skip it until its replica reports a change or the consumer updates it. Some
- * changes have no event, such as a failed disk or a follower catching up, so all partitions are also read once a second.
+ * A fetch may have thousands of partitions, of which only a few receive records. A partition becomes idle when its consumer has
+ * read everything, and either knows its offsets or will get them in a full response. Reads then skip it until its replica reports
+ * a change or the consumer updates it. Some changes have no event, such as a failed disk or a follower catching up, so all
+ * partitions are also read once a second.
  */
-import { YoungSet, YoungMap } from '@jackdaw/base';
-import type { Partition, PartitionListener } from '../replica/partition.ts';
+import { YoungSet } from '@jackdaw/base';
+import type { FetchResponseDraft } from '@jackdaw/protocol';
+import type { IdleReader } from '../replica/idle-readers.ts';
+import type { Partition } from '../replica/partition.ts';
+
+export type PartitionResponse = FetchResponseDraft['responses'][number]['partitions'][number];
+export type PartitionKey = string | number;
 
 /** One partition of a fetch, including the offsets that were last sent to the consumer. */
 export interface FetchPartition {
@@ -22,11 +28,13 @@ export interface FetchPartition {
   sentLogStartOffset: number;
 }
 
-export interface TrackedPartition extends FetchPartition {
+export interface TrackedPartition extends FetchPartition, IdleReader {
   /** Partitions are read in ascending order of this number. */
   order: number;
   /** The replica whose events end the idle state, or null if the partition is active. */
   idleReplica: Partition | null;
+  /** In a full fetch, the result of the read that made the partition idle. The response has it unless there is a later read. */
+  idleResponse: PartitionResponse | null;
   /** The number of the last fetch that the metrics include for this partition. */
   countedFetch: number;
 }
@@ -36,18 +44,8 @@ export const fullReadIntervalMs = 1_000;
 export class FetchPartitions {
   /** Called when an idle partition becomes active. A waiting fetch sets it. */
   onActivated: (() => void) | null = null;
-  readonly #all = new Map<string, TrackedPartition>();
+  readonly #all = new Map<PartitionKey, TrackedPartition>();
   readonly #active = new YoungSet<TrackedPartition>();
-  readonly #idle = new YoungMap<Partition, TrackedPartition>();
-  readonly #onChange = (replica: Partition): void => {
-    const partition = this.#idle.get(replica);
-    if (partition !== undefined) this.activate(partition);
-  };
-  readonly #listener: PartitionListener = {
-    onHighWatermark: this.#onChange,
-    onLogStart: this.#onChange,
-    onRoleChanged: this.#onChange,
-  };
   #lastOrder = 0;
   #fetchCount = 0;
   #lastFullRead = { atMs: -Infinity, conditions: '' };
@@ -63,17 +61,17 @@ export class FetchPartitions {
     return this.#hasActivated;
   }
 
-  get(key: string): TrackedPartition | undefined {
+  get(key: PartitionKey): TrackedPartition | undefined {
     return this.#all.get(key);
   }
 
-  /** Includes the idle partitions. */
-  values(): Iterable<FetchPartition> {
+  /** Includes the idle partitions. The order is that in which they were added. */
+  values(): Iterable<TrackedPartition> {
     return this.#all.values();
   }
 
   /** Adds a partition at the end of the order. The caller sets its fetch position. */
-  add(key: string, { topic, topicId }: Pick<FetchPartition, 'topic' | 'topicId'>, index: number): TrackedPartition {
+  add(key: PartitionKey, { topic, topicId }: Pick<FetchPartition, 'topic' | 'topicId'>, index: number): TrackedPartition {
     const partition: TrackedPartition = {
       topic,
       topicId,
@@ -86,6 +84,10 @@ export class FetchPartitions {
       sentLogStartOffset: -1,
       order: ++this.#lastOrder,
       idleReplica: null,
+      idleResponse: null,
+      owner: this,
+      previousReader: null,
+      nextReader: null,
       countedFetch: this.#fetchCount,
     };
     this.#all.set(key, partition);
@@ -93,7 +95,7 @@ export class FetchPartitions {
     return partition;
   }
 
-  delete(key: string): boolean {
+  delete(key: PartitionKey): boolean {
     const partition = this.#all.get(key);
     if (partition === undefined) return false;
     this.activate(partition);
@@ -112,7 +114,7 @@ export class FetchPartitions {
    */
   toRead(nowMs: number, conditions: string): TrackedPartition[] {
     const last = this.#lastFullRead;
-    const isFull = conditions !== last.conditions || nowMs - last.atMs >= fullReadIntervalMs;
+    const isFull = this.#isClosed || conditions !== last.conditions || nowMs - last.atMs >= fullReadIntervalMs;
     if (isFull) this.#lastFullRead = { atMs: nowMs, conditions };
     this.#hasActivated = false;
     return Array.from(isFull ? this.#all.values() : this.#active).toSorted((a, b) => a.order - b.order);
@@ -121,20 +123,19 @@ export class FetchPartitions {
   /** Skips the partition until the replica changes. Call it in the same event-loop turn as the read that found nothing new. */
   trySetIdle(partition: TrackedPartition, replica: Partition): boolean {
     if (partition.idleReplica === replica) return true;
-    if (this.#isClosed || this.#idle.has(replica) || !this.#active.delete(partition)) return false;
+    if (this.#isClosed || !this.#active.delete(partition)) return false;
     partition.idleReplica = replica;
-    this.#idle.set(replica, partition);
-    replica.listen(this.#listener);
+    replica.idleReaders.add(partition);
     return true;
   }
 
   activate(partition: TrackedPartition): void {
-    const replica = partition.idleReplica;
-    if (replica === null) return;
-    partition.idleReplica = null;
-    this.#idle.delete(replica);
-    replica.unlisten(this.#listener);
+    if (!leaveReplica(partition)) return;
     this.#active.add(partition);
+    this.#onActivation();
+  }
+
+  #onActivation(): void {
     this.#hasActivated = true;
     this.onActivated?.();
   }
@@ -154,6 +155,16 @@ export class FetchPartitions {
   /** Stops listening to the replicas. A fetch that is still waiting reads all partitions from now on. */
   close(): void {
     this.#isClosed = true;
-    for (const partition of this.#idle.values()) this.activate(partition);
+    let hadIdle = false;
+    for (const partition of this.#all.values()) if (leaveReplica(partition)) hadIdle = true;
+    if (hadIdle) this.#onActivation();
   }
+}
+
+/** Returns false if the partition was not idle. */
+function leaveReplica(partition: TrackedPartition): boolean {
+  if (partition.idleReplica === null) return false;
+  partition.idleReplica.idleReaders.delete(partition);
+  partition.idleReplica = null;
+  return true;
 }

@@ -8,7 +8,7 @@
  */
 import { FairBudget, Ledger, type Clock, type Lease, type Randomness } from '@jackdaw/base';
 import { ErrorCode, longNameBytes, type FetchRequest } from '@jackdaw/protocol';
-import { FetchPartitions } from './fetch-partitions.ts';
+import { FetchPartitions, type PartitionKey } from './fetch-partitions.ts';
 
 interface Session {
   readonly id: number;
@@ -102,7 +102,11 @@ export class FetchSessions {
 
   #planFull(request: FetchRequest, usesTopicIds: boolean, owner: string): FetchPlan {
     const partitions = new FetchPartitions();
-    const weight = updatePartitions(partitions, request);
+    const weight = updatePartitions(
+      partitions,
+      request,
+      request.sessionEpoch === finalEpoch ? keysWithin(request) : partitionKey,
+    );
     const isWanted = request.sessionEpoch === initialEpoch && partitions.size > 0;
     const session = isWanted ? this.#create({ partitions, usesTopicIds, owner }, weight) : null;
     return { sessionId: session?.id ?? noSession, isIncremental: false, partitions };
@@ -163,17 +167,31 @@ function partitionKey(topic: { topic: string; topicId: string }, partition: numb
   return `${topic.topicId}/${topic.topic}/${partition}`;
 }
 
+type KeyOf = (topic: FetchRequest['topics'][number], partition: number) => PartitionKey;
+
+/** Returns keys that are valid for one request only. They are numbers, because building thousands of strings is slow. */
+function keysWithin({ topics }: FetchRequest): KeyOf {
+  const indexes = new Map<string, number>();
+  return ({ topic, topicId }, partition) => {
+    // A request has either names or ids.
+    const nameOrId = topic === '' ? topicId : topic;
+    let index = indexes.get(nameOrId);
+    if (index === undefined) indexes.set(nameOrId, (index = indexes.size));
+    return partition * topics.length + index;
+  };
+}
+
 /** A partition counts as one, or more if its topic's name is too long to be valid. */
 function weightOf({ topic }: { readonly topic: string }): number {
   return 1 + Math.floor(topic.length / longNameBytes);
 }
 
 /** Applies the request's added and updated partitions. Returns the weight of those that it added. */
-function updatePartitions(partitions: FetchPartitions, request: FetchRequest): number {
+function updatePartitions(partitions: FetchPartitions, request: FetchRequest, keyOf: KeyOf = partitionKey): number {
   let growth = 0;
   for (const topic of request.topics) {
     for (const partition of topic.partitions) {
-      const key = partitionKey(topic, partition.partition);
+      const key = keyOf(topic, partition.partition);
       let known = partitions.get(key);
       if (known === undefined) {
         known = partitions.add(key, topic, partition.partition);

@@ -75,7 +75,7 @@ export function readPartition(
   }
   const { leader, replica } = leaderPartition;
   const nearest =
-    consumer === undefined || limits.delayedReader
+    consumer === undefined || consumer.rack === '' || limits.delayedReader
       ? null
       : nearestReplica(broker, leaderPartition, { ...consumer, fetchOffset: requested.fetchOffset });
   const readable = { replica, role: leader };

@@ -45,11 +45,12 @@ export async function withinMemory<T>(
 
 function largestBatchBytes(broker: ReadingBroker, partitions: PlannedRead['partitions']): number {
   let largest = 0;
-  let previous: string | null = null;
-  for (const { topic = '', topicId } of partitions) {
-    const name = topicNameOf({ name: topic, topicId }, broker);
-    if (name === null || name === previous || broker.image().topicByName(name) === null) continue;
-    previous = name;
+  let previous: { readonly topic?: string; readonly topicId: string } | null = null;
+  for (const partition of partitions) {
+    if (partition.topicId === previous?.topicId && partition.topic === previous.topic) continue;
+    previous = partition;
+    const name = topicNameOf({ name: partition.topic ?? '', topicId: partition.topicId }, broker);
+    if (name === null || broker.image().topicByName(name) === null) continue;
     largest = Math.max(largest, broker.topicConfigs.of(name).maxMessageBytes);
   }
   return largest;

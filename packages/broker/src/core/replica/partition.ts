@@ -8,6 +8,7 @@ import { assert, YoungSet, type Clock, type LeaderEpoch, type NodeId, type Offse
 import { StorageError, type AppendResult, type LeaderAppendOptions, type PartitionLog } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { GapGuard } from './gap-guard.ts';
+import { IdleReaders } from './idle-readers.ts';
 import type { LogStartCheck } from './log-start-check.ts';
 import type { PartitionFollower, PartitionLeader, PartitionState } from '@jackdaw/replication';
 import { PartitionBounds } from './partition-bounds.ts';
@@ -86,6 +87,8 @@ export class Partition {
   acksOneEndOffset: Offset = 0;
   readonly bounds = new PartitionBounds(this);
   readonly reader = new PartitionReader(this);
+  /** They are activated when the high watermark, the log start offset or the role changes. */
+  readonly idleReaders = new IdleReaders();
   readonly visibility: Visibility;
   readonly #host: PartitionHost;
   readonly #listeners = new YoungSet<PartitionListener>();
@@ -316,6 +319,7 @@ export class Partition {
     this.#role = role;
     this.visibility.afterRoleChange();
     for (const listener of [...this.#listeners]) listener.onRoleChanged?.(this);
+    this.idleReaders.activateAll();
   }
 
   /** Records a storage failure. Null clears it, so that opening the log can be retried. */
@@ -359,11 +363,13 @@ export class Partition {
 
   notifyLogStart(): void {
     for (const listener of this.#listeners) listener.onLogStart?.(this);
+    this.idleReaders.activateAll();
   }
 
   notifyHighWatermark(): void {
     this.#hasReplicated = true;
     this.visibility.onHighWatermark();
     for (const listener of this.#listeners) listener.onHighWatermark?.(this);
+    this.idleReaders.activateAll();
   }
 }
