@@ -22,7 +22,12 @@ import type { MetadataRecord } from '../records.ts';
 import { controllerConfigView, electionConfigOf, type ElectionConfig } from './effective-config.ts';
 import type { ControllerEvent } from './events.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
-import { buildPartitionChange, type ElectionPolicy, type PartitionChangeInput } from './partition-change.ts';
+import {
+  buildPartitionChange,
+  type ElectionPolicy,
+  type PartitionChangeInput,
+  type PartitionChangeResult,
+} from './partition-change.ts';
 import { preferring } from './successor-hints.ts';
 
 /** The desired state of a partition. Omitted fields keep their current values. */
@@ -96,39 +101,51 @@ export class Decision {
     if (before === null) return null;
     const { isAlive = (id: NodeId) => this.#image.isActiveBroker(id) } = update;
     const config = this.electionConfig(topic);
-    const partition = {
-      topicId: topic.id,
-      partitionId,
-      registration: before,
-      // Use the directory assigned by this change, so that the replica can lead immediately. Otherwise nothing might trigger an
-      // election for a long time (Kafka waits until the next broker is unfenced).
-      mayLead: (id: NodeId) => isAlive(id) && this.#isOnline(id, update.directories?.get(id) ?? directoryOf(before, id)),
-    };
+    const topicId = topic.id;
+    const key = partitionKey(topicId, partitionId);
+    // Use the directory assigned by this change, so that the replica can lead immediately. Otherwise nothing might trigger an
+    // election for a long time (Kafka waits until the next broker is unfenced).
+    const mayLead = (id: NodeId): boolean =>
+      isAlive(id) && this.#isOnline(id, update.directories?.get(id) ?? directoryOf(before, id));
     const { crashElections, reachability, sickBrokers, successors, nowMs } = this.#context;
     const wait = update.election === 'unclean' ? 'never' : config.uncleanElection ? 'limited' : 'unlimited';
+    // The fields are listed one by one, because spreading objects is slow, and a failover runs this for every partition.
     const change = buildPartitionChange({
-      election: config.uncleanElection ? 'unclean' : 'online',
-      ...update,
-      ...partition,
-      compareLogs: (candidate, isEligible) => crashElections.chooseLeader({ ...partition, candidate, isEligible, wait, nowMs }),
+      topicId,
+      partitionId,
+      registration: before,
+      mayLead,
+      election: update.election ?? (config.uncleanElection ? 'unclean' : 'online'),
+      isr: update.isr,
+      replicas: update.replicas,
+      removingReplicas: update.removingReplicas,
+      addingReplicas: update.addingReplicas,
+      originalReplicas: update.originalReplicas,
+      leaderRecoveryState: update.leaderRecoveryState,
+      uncleanShutdownReplicas: update.uncleanShutdownReplicas,
+      emptyReplicas: update.emptyReplicas,
+      directories: update.directories,
+      isGoodSuccessor: update.isGoodSuccessor,
+      compareLogs: (candidate, isEligible) =>
+        crashElections.chooseLeader({ topicId, partitionId, registration: before, mayLead, candidate, isEligible, wait, nowMs }),
       isReachable: (id) => reachability.isReachable(this.#image, id) && !this.#image.isSidelined(id),
-      isFarBehind: (id) => successors.isFarBehind(id, partitionKey(topic.id, partitionId), before),
+      isFarBehind: (id) => successors.isFarBehind(id, key, before),
       bestSuccessors: (candidates) => {
         const writable = preferring(candidates, (id) => !sickBrokers.hasBadDisk(id));
-        return successors.best(writable, partitionKey(topic.id, partitionId), before, nowMs);
+        return successors.best(writable, key, before, nowMs);
       },
       hasLostDirectory: (id) => this.#hasLostDirectory(id, directoryOf(before, id)),
       minIsr: config.minIsr,
       elrEnabled: this.#image.isElrEnabled(),
       defaultDirectory: (id) => defaultDirectory(this.#image, id),
     });
-    if (change === null && before.leader < 0) crashElections.onLeaderless(partition);
+    if (change === null && before.leader < 0)
+      crashElections.onLeaderless({ topicId, partitionId, registration: before, mayLead });
     if (change === null) return null;
     const after = mergePartitionChange(before, change.record);
-    this.#changed.set(partitionKey(topic.id, partitionId), after);
+    this.#changed.set(key, after);
     this.records.push(change.record);
-    const { uncleanElection: unclean, shorterReplica } = change;
-    this.#addChangeEvents({ topicId: topic.id, topicName: topic.name, partitionId, before, after, unclean, shorterReplica });
+    this.#addChangeEvents(topic, before, after, change);
     return after;
   }
 
@@ -163,28 +180,33 @@ export class Decision {
     return !logDirs.includes(directoryId);
   }
 
-  #addChangeEvents(change: {
-    topicId: string;
-    topicName: string;
-    partitionId: number;
-    before: PartitionRegistration;
-    after: PartitionRegistration;
-    unclean: boolean;
-    shorterReplica: NodeId | undefined;
-  }): void {
-    const { before, after, unclean, shorterReplica, ...name } = change;
-    if (after.leader !== before.leader) {
-      const { leader, leaderEpoch } = after;
+  #addChangeEvents(
+    { id: topicId, name: topicName }: TopicImage,
+    before: PartitionRegistration,
+    after: PartitionRegistration,
+    { record: { partitionId }, uncleanElection: unclean, shorterReplica }: PartitionChangeResult,
+  ): void {
+    const { leader, leaderEpoch, isr } = after;
+    const { leader: previousLeader, isr: previousIsr } = before;
+    if (leader !== previousLeader) {
+      const event = {
+        type: 'leader-elected',
+        topicId,
+        topicName,
+        partitionId,
+        leader,
+        previousLeader,
+        leaderEpoch,
+        unclean,
+      } as const;
       const isSameCopy = before.replicas.length === 1 && before.directories[0] === after.directories[0];
-      const kind =
-        unclean && isSameCopy
-          ? { unclean, onlyReplica: true as const }
-          : { unclean, ...(shorterReplica !== undefined && { shorterReplica }) };
-      this.events.push({ type: 'leader-elected', ...name, leader, previousLeader: before.leader, leaderEpoch, ...kind });
+      if (unclean && isSameCopy) this.events.push({ ...event, onlyReplica: true });
+      else this.events.push(shorterReplica === undefined ? event : { ...event, shorterReplica });
     }
-    const isrs = { isr: after.isr, previousIsr: before.isr };
-    if (before.isr.some((id) => !after.isr.includes(id))) this.events.push({ type: 'isr-shrunk', ...name, ...isrs });
-    if (after.isr.some((id) => !before.isr.includes(id))) this.events.push({ type: 'isr-expanded', ...name, ...isrs });
+    if (previousIsr.some((id) => !isr.includes(id)))
+      this.events.push({ type: 'isr-shrunk', topicId, topicName, partitionId, isr, previousIsr });
+    if (isr.some((id) => !previousIsr.includes(id)))
+      this.events.push({ type: 'isr-expanded', topicId, topicName, partitionId, isr, previousIsr });
   }
 }
 

@@ -36,7 +36,7 @@ export interface PartitionChangeInput {
   /** False if the broker is sidelined or followers cannot connect to it. It is then elected only if no other replica can lead. */
   readonly isReachable?: (brokerId: NodeId) => boolean;
   /** Among the replicas that may take over from the leader, those for which this returns true come first. */
-  readonly isGoodSuccessor?: (brokerId: NodeId) => boolean;
+  readonly isGoodSuccessor?: ((brokerId: NodeId) => boolean) | undefined;
   /** Whether the replica would need seconds to receive the leader's uncommitted records. */
   readonly isFarBehind?: (brokerId: NodeId) => boolean;
   /** Narrows the remaining candidates to those that lose the fewest uncommitted records. */
@@ -53,18 +53,18 @@ export interface PartitionChangeInput {
   readonly elrEnabled: boolean;
   readonly election?: ElectionPolicy;
   /** The target ISR. This and the following fields keep their current values if omitted. */
-  readonly isr?: readonly NodeId[];
-  readonly replicas?: readonly NodeId[];
-  readonly removingReplicas?: readonly NodeId[];
-  readonly addingReplicas?: readonly NodeId[];
-  readonly originalReplicas?: readonly NodeId[];
-  readonly leaderRecoveryState?: LeaderRecoveryState;
+  readonly isr?: readonly NodeId[] | undefined;
+  readonly replicas?: readonly NodeId[] | undefined;
+  readonly removingReplicas?: readonly NodeId[] | undefined;
+  readonly addingReplicas?: readonly NodeId[] | undefined;
+  readonly originalReplicas?: readonly NodeId[] | undefined;
+  readonly leaderRecoveryState?: LeaderRecoveryState | undefined;
   /** Brokers that shut down uncleanly, and so lose their eligibility. */
-  readonly uncleanShutdownReplicas?: readonly NodeId[];
+  readonly uncleanShutdownReplicas?: readonly NodeId[] | undefined;
   /** Brokers whose replica is starting over on an empty disk. */
-  readonly emptyReplicas?: readonly NodeId[];
+  readonly emptyReplicas?: readonly NodeId[] | undefined;
   /** New log directory assignments, by broker. */
-  readonly directories?: ReadonlyMap<NodeId, string>;
+  readonly directories?: ReadonlyMap<NodeId, string> | undefined;
   /** Returns the directory for a newly added replica. */
   readonly defaultDirectory?: (brokerId: NodeId) => string;
 }

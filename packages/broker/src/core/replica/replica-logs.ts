@@ -33,6 +33,8 @@ interface AwaitingElection {
 
 type FindReplica = (topicName: string, partition: number) => Partition | undefined;
 
+export const lightWorkPerSlice = 50;
+
 export class ReplicaLogs {
   readonly #options: ReplicaLogsOptions;
   readonly #replicaOf: FindReplica;
@@ -42,6 +44,8 @@ export class ReplicaLogs {
    * being opened, the new one must not end up in the directory that is about to be removed.
    */
   readonly #directoryWork = new Map<string, Promise<void>>();
+  /** The latest time slice for light work, and how much work has joined it. */
+  #lightSlice: { readonly begun: Promise<void>; count: number } | null = null;
   #isMetadataCurrent = false;
   /** The log opens that are waiting for current metadata, at most one per partition. */
   #waitingForMetadata: (() => void)[] = [];
@@ -198,14 +202,27 @@ export class ReplicaLogs {
     }
   }
 
-  enqueue(directory: string, work: () => Promise<void>): void {
+  /** `isLight` work does no I/O as a rule, like attaching a log that was opened at startup. */
+  enqueue(directory: string, work: () => Promise<void>, { isLight = false } = {}): void {
     const before = this.#directoryWork.get(directory) ?? Promise.resolve();
     // One request may create or delete a thousand topics, so directory work runs in time slices.
-    const free = before.then(() => (this.#slices.isOver ? new Promise<void>(this.#slices.next) : undefined));
+    const free = before.then(() => {
+      if (!this.#slices.isOver) return undefined;
+      return isLight ? this.#sharedSlice() : new Promise<void>(this.#slices.next);
+    });
     const after = free.then(work).finally(() => {
       if (this.#directoryWork.get(directory) === after) this.#directoryWork.delete(directory);
     });
     this.#directoryWork.set(directory, after);
+  }
+
+  /** With a turn of the event loop for each log, a restarted follower would also send each fetch in a message of its own. */
+  #sharedSlice(): Promise<void> {
+    if (this.#lightSlice === null || this.#lightSlice.count === lightWorkPerSlice) {
+      this.#lightSlice = { begun: new Promise<void>(this.#slices.next), count: 0 };
+    }
+    this.#lightSlice.count++;
+    return this.#lightSlice.begun;
   }
 }
 

@@ -122,7 +122,8 @@ export class ReplicaManager implements PartitionHost {
       addToIndex(this.#byName, key.topicName, localReplica);
       if (!this.#logs.isMetadataCurrent) this.#recreated.add(localReplica);
       const opening = localReplica;
-      this.#logs.enqueue(localReplica.name, () => this.#open(opening));
+      const isLight = this.#options.logManager.get(key.topicName, key.partition) !== undefined;
+      this.#logs.enqueue(localReplica.name, () => this.#open(opening), { isLight });
       return;
     }
     const { state: before, directoryId } = localReplica.desired;
