@@ -77,6 +77,7 @@ const powerFaults: ReadonlySet<FaultKind> = new Set([
   'rot-down',
   'cut-voter',
   'fail-in-stop',
+  'cut-after-stop',
   'interrupt-handover',
   'fail-followers',
 ]);

@@ -61,6 +61,7 @@ export type FaultKind =
   | 'cut-voter'
   | 'fail-in-stop'
   | 'stop-while-hung'
+  | 'cut-after-stop'
   | 'relay-tail'
   | 'clear-elr'
   | 'fenced-restart'

@@ -1,6 +1,6 @@
 /**
  * Scenarios with disks that are full, lose power during a write, fail while a log's files are synced one by one, fail on all
- * replicas at once, or hang during a shutdown.
+ * replicas at once, hang during a shutdown, or lose power after one.
  */
 import { sometimes } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
@@ -142,6 +142,57 @@ export function failWriteBack(context: FaultContext): void {
     });
     restartOnSameCache(context, node, () => void (node.disk.failSyncsOf = null));
   }
+}
+
+/** A clean stop skips the syncs of logs that are known to be durable, which those that were recovered after a kill are not. */
+export const cutsAfterStops: Scenario = {
+  name: 'disks/cut-after-stop',
+  reaches: ['fault: power is cut after a kill, a restart and a clean stop'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(prng, [
+      ['cut-after-stop', 'any', 500, 1_000, 50],
+      ['cut-after-stop', 'any', 2_800, 3_200, 50],
+    ]),
+    settings: { ...fastFailover, ...redundant, ...(prng.chance(0.5) ? noCheckpoints : {}) },
+    topics: topicsOf(prng, 3),
+    workload: manyWriters,
+    always: prng.chance(0.5) ? ['log: journal for a few logs'] : [],
+  })),
+};
+
+/** Kills one node or all of them. Each restarts on its page cache, soon stops cleanly, and then loses power. */
+export function cutAfterStop(context: FaultContext): void {
+  const { cluster, prng } = context;
+  const { running } = cluster;
+  for (const node of running.length === 0 || prng.chance(0.6) ? running : [pick(prng, running)]) {
+    holdDown(context, node);
+    node.kill('killed', 'processOnly');
+    const upMs = prng.chance(0.5) ? 0 : prng.below(800);
+    let stopMs = Infinity;
+    when(context, {
+      isDue: () => {
+        const { nowMs } = cluster.world.loop;
+        if (node.broker !== null) stopMs = Math.min(stopMs, nowMs + upMs);
+        return node.broker !== null && nowMs >= stopMs;
+      },
+      onDue: () => stopAndCut(context, node),
+    });
+  }
+}
+
+function stopAndCut(context: FaultContext, node: SimNode): void {
+  const { book, prng } = context;
+  book.hold(node.id);
+  node.stop();
+  when(context, {
+    isDue: () => !node.isRunning,
+    onDue: () => {
+      sometimes('fault: power is cut after a kill, a restart and a clean stop');
+      node.kill('power', prng.chance(0.5) ? 'random' : 'loseUnsynced');
+      book.release(node.id);
+    },
+    otherwise: () => book.release(node.id),
+  });
 }
 
 /** A topic is deleted while a broker that hosts it is shutting down and waiting for its disk. */

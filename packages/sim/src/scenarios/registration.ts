@@ -89,6 +89,23 @@ export const rollingStops: Scenario = {
   })),
 };
 
+/** The controller changes one partition at a time, and the brokers react in between, as they do with thousands of partitions. */
+export const smallBatches: Scenario = {
+  name: 'registration/small-batches',
+  reaches: ['controller: many partitions changed in parts'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(prng, [
+      ['kill', 'leader', 200, 600],
+      [prng.chance(0.5) ? 'kill' : 'stop', prng.chance(0.5) ? 'controller' : 'any', 600, 1_800],
+      [prng.chance(0.5) ? 'power-cut-all' : 'isolate', 'any', 2_400, 3_200],
+    ]),
+    settings: { ...fastFailover, ...redundant },
+    topics: topicsOf(prng, 3, 6),
+    workload: busy,
+    always: ['controller: few changes in a decision', "broker: controller's next batch is delayed"],
+  })),
+};
+
 /** The controller's wall clock jumps after a period in which all brokers were healthy. */
 export const jumpingController: Scenario = {
   name: 'registration/clock-jumps',
