@@ -89,6 +89,9 @@ class Run {
   execute(): RunResult {
     const { loop } = this.#cluster.world;
     const onRejection = (reason: unknown): void => this.#onUncaught(loop.current, reason);
+    // The run judges rejections itself. The test runner's listener would also fail a test for those of a killed process.
+    const otherListeners = process.listeners('unhandledRejection');
+    process.removeAllListeners('unhandledRejection');
     process.on('unhandledRejection', onRejection);
     this.#setProbes();
     loop.onUncaught = (owner, error) => this.#onUncaught(owner, error);
@@ -105,6 +108,7 @@ class Run {
       this.#dismantle();
       setProbes(null);
       process.off('unhandledRejection', onRejection);
+      for (const listener of otherListeners) process.on('unhandledRejection', listener);
     }
     return {
       seed: this.#plan.seed,
