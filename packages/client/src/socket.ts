@@ -66,7 +66,7 @@ function raceAttempts(
     const onError = (error: unknown): void => {
       timer?.cancel();
       errors.push(asError(error));
-      if (errors.length === started) reject(errors[0]);
+      if (errors.length === started) reject(errors[0] ?? asError(error));
     };
     const onResolved = (): void => {
       if (started < maxAttempts && errors.length === 0 && !losers.signal.aborted)

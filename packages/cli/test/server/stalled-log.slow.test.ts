@@ -33,7 +33,8 @@ for (const brokers of [1, 3]) {
     const notices = () => unit.lines().filter(({ msg }) => /^dropped \d+ log lines/.test(msg));
     await until('every broker reports the gap', () => new Set(notices().map(({ nodeId }) => nodeId)).size === brokers);
     unit.output.child.stdout?.pause();
-    await Promise.all([cluster.close(), unit.output.child.kill('SIGTERM')]);
+    unit.output.child.kill('SIGTERM');
+    await cluster.close();
     assert.equal(await unit.ended, 0);
   });
 }

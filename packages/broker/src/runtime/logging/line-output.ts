@@ -35,7 +35,7 @@ export class LineOutput {
   /** The lines that were dropped since the last notice. */
   #gapLines = 0;
   #dropped: DroppedLines = { count: 0, lastMs: 0 };
-  #timer: NodeJS.Timeout | null = null;
+  #isRetryScheduled = false;
   readonly #onDrained: (() => void)[] = [];
 
   constructor(writeNow: WriteNow) {
@@ -78,8 +78,10 @@ export class LineOutput {
       for (const callback of this.#onDrained.splice(0)) callback();
       return true;
     }
-    this.#timer ??= setTimeout(() => {
-      this.#timer = null;
+    if (this.#isRetryScheduled) return false;
+    this.#isRetryScheduled = true;
+    setTimeout(() => {
+      this.#isRetryScheduled = false;
       this.#flushOrRetry();
     }, retryMs[result]).unref();
     return false;
