@@ -1,7 +1,7 @@
 /** Tests brokers whose standard output is not read for a while. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Cluster } from '@jackdaw/client';
+import { alterConfigs, Cluster } from '@jackdaw/client';
 import { apis } from '@jackdaw/protocol';
 import { jackdaw } from '../jackdaw-process.ts';
 import { newMachine, until } from './unit-process.ts';
@@ -11,10 +11,15 @@ const skip = process.platform === 'win32' && 'pipes always block on Windows';
 for (const brokers of [1, 3]) {
   test(`${brokers} broker(s) keep serving while the log is not read, and report the dropped lines`, { skip }, async (context) => {
     const { bootstrap, adminPort, start } = await newMachine(context);
-    const unit = start('--brokers', String(brokers), '--set', 'log.level=debug');
+    const unit = start('--brokers', String(brokers));
     await unit.whenServing();
     const cluster = await Cluster.connect({ bootstrapServers: [bootstrap], clientId: 'x'.repeat(250) });
     context.after(() => cluster.close());
+    await until('all brokers have joined', async () => (await cluster.fetchMetadata([])).brokers.length === brokers);
+    for (const id of cluster.brokers.keys()) {
+      const changes = [{ key: 'kafka.request.logger', operation: 'set', value: 'DEBUG' }] as const;
+      await alterConfigs(cluster, { type: 'broker-logger', name: String(id) }, changes);
+    }
     unit.output.child.stdout?.pause();
     await until('every broker has dropped lines', async () => {
       const requests = [...cluster.brokers.keys()].flatMap((id) =>
