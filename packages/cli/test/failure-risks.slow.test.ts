@@ -10,7 +10,7 @@ test('a cluster on one machine is healthy but at risk, also during a restart, un
   context.after(() => cluster.stop());
   const run = (command: string) => jackdaw([...command.split(' '), '-b', cluster.bootstrapServers]);
   const get = (id: number, path: string) => fetch(`http://127.0.0.1:${cluster.broker(id).broker?.adminPort}${path}`);
-  const overview = async () => (await (await get(1, '/api/overview')).json()) as { verdict: string; failureRisks: string[] };
+  const overview = async () => (await (await get(1, '/api/v1/overview')).json()) as { verdict: string; failureRisks: string[] };
   const series = async (): Promise<string[]> => {
     const pages = await Promise.all([1, 2, 3].map(async (id) => (await get(id, '/metrics')).text()));
     return pages.join('').match(/^jackdaw_health_failure_risk.*/gm) ?? [];
