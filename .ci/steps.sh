@@ -64,7 +64,7 @@ turn 2/2 step "faults: retried payments" 6 program dist/test/faults/payments/mai
 step "faults: signals" 5 program $faults --only stall,stop,pause-leader $once
 step "faults: bad networks" 6 program $faults $once \
   --only isolate-leader,bridge,one-way-in,flapping,reset-links
-step "faults: power cuts" 5 program $faults --only power-cut --cycles $(sized 3 1) --seed $TEST_SEED
+step "faults: power cuts" 8 program $faults --only power-cut,power-cut-after-stop --cycles $(sized 3 1) --seed $TEST_SEED
 step "faults: sick disks" 4 program $faults --only disk-lags,controller-disk-hangs $once
 step "faults: disks and clocks" 5 program $faults --only disk-full,byte-flip,clock-jump $once
 turn 2/2 step "faults: small containers" 12 program dist/test/soak/small/main.js --minutes 1 --seed $TEST_SEED
