@@ -206,6 +206,7 @@ step "bench: reassignments" 15 program dist/bench/main.js P14 --sides jackdaw --
 step "bench: network volumes" 20 program dist/bench/main.js P25 --sides jackdaw --rounds 1 --scale 0.05
 step "bench: shapes" 12 program dist/bench/main.js P26 --sides jackdaw --rounds 1 --scale 0.05 --cold
 step "bench: 10,000 topics" 15 program dist/bench/main.js P21 --sides jackdaw --rounds 1
+step "bench: large clusters" 30 program dist/bench/main.js P27 --sides jackdaw --rounds 1 --scale 0.2
 step "bench: the console" 15 program dist/bench/main.js console --sides jackdaw --rounds 1
 step "bench: sick brokers" 12 program dist/bench/sick-broker/main.js --sides jackdaw --clients none \
   --only killed,hung-controller,slow-disk,broken-link,flapping,replacement,cut-off-leader

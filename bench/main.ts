@@ -1,5 +1,5 @@
 /**
- * The benchmark's entry point. Runs rows P1 to P26 of docs/internals/benchmarks.md against each side in turn, with the same
+ * The benchmark's entry point. Runs rows P1 to P27 of docs/internals/benchmarks.md against each side in turn, with the same
  * clients, and writes a results table and the underlying JSON. See `npm run bench -- --help` for usage.
  */
 import { join } from 'node:path';

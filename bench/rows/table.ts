@@ -34,6 +34,7 @@ import { cheapClient } from './p24-cheap-client.ts';
 import { networkVolumes } from './p25-network-volumes.ts';
 import { cleanup } from './p26-cleanup.ts';
 import { shapes } from './p26-shapes.ts';
+import { defaultSizes, largeClusters } from './p27-large-cluster.ts';
 import { severalBrokers } from './several-brokers.ts';
 
 export const works: readonly Workload[] = [
@@ -64,6 +65,7 @@ export const works: readonly Workload[] = [
   largeGroup,
   shareGroup,
   manyTopics,
+  ...largeClusters(defaultSizes),
   idle,
   crashRestart,
   failover,
@@ -102,6 +104,7 @@ export const rowIds: readonly RowId[] = [
   'P24',
   'P25',
   'P26',
+  'P27',
   'load',
   'cores',
   'console',

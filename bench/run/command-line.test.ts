@@ -109,3 +109,13 @@ test('invalid arguments are rejected with a hint that lists the valid ones', () 
   assert.throws(() => readCommandLine(['--what']), BenchError);
   assert.throws(() => readCommandLine(['P5', '--sides', 'page-cache']), /consume is not measured on page-cache/);
 });
+
+test('--partitions sets the sizes of P27, and is rejected for other rows', () => {
+  const { works: sized } = readCommandLine(['wide-group', '--partitions', '500,20000']);
+  assert.deepEqual(
+    sized.flatMap(({ figures }) => figures.map(({ key }) => key)),
+    ['wide-group.500.p50', 'wide-group.500.p99', 'wide-group.20000.p50', 'wide-group.20000.p99'],
+  );
+  assert.throws(() => readCommandLine(['P27', '--partitions', '15']), /multiples of 10, not 15/);
+  assert.throws(() => readCommandLine(['P1', '--partitions', '10']), /needs P27/);
+});

@@ -8,6 +8,7 @@ import { jackdaw, jackdawBaseline, jackdawPageCache } from '../cluster/jackdaw.t
 import { kafka, kafkaFsync } from '../cluster/kafka.ts';
 import type { Side } from '../cluster/side.ts';
 import { headlineWorks } from '../rows/headline.ts';
+import { largeClusters, partitionsPerTopic } from '../rows/p27-large-cluster.ts';
 import { rowIds, works, worksFor } from '../rows/table.ts';
 import { tailWorks } from '../rows/tail.ts';
 import { BenchError } from './bench-error.ts';
@@ -25,7 +26,7 @@ export const usage = `Jackdaw beside Apache Kafka, on this machine, by the same 
   npm run bench -- --list                the rows
   npm run bench -- report                writes results.md and the pictures anew from bench/results
 
-ROW…             P1 to P26, load (latency against load), cores (one and two brokers), console, micro, or the name of a
+ROW…             P1 to P27, load (latency against load), cores (one and two brokers), console, micro, or the name of a
                  work as --list has it; default: all
 --peer kafka     measures Apache Kafka too (needs Java and Maven, fetches its jars once)
 --peer kafka-fsync  the same with log.flush.interval.messages=1: as durable as Jackdaw
@@ -35,6 +36,7 @@ ROW…             P1 to P26, load (latency against load), cores (one and two br
 --sides A,B      which of Jackdaw's modes: jackdaw (fsync, as it ships), page-cache; default both
 --rounds N       each side in turn, so many times; default 3
 --scale X        multiplies amounts of work, where less still measures the same; default 1
+--partitions A,B  the sizes of P27's clusters, in multiples of 10; default 1000,10000
 --cold           warms clusters up with 0.05 GB instead of 10 or more: for a quick look, not for a comparison with the peer
 --warm-up GB     warms clusters up with this much from the cheap client; 1 is enough to compare two builds of Jackdaw
 --profile [DIR]  saves CPU and heap profiles of each of Jackdaw's brokers, and prints what they spent most on
@@ -98,7 +100,7 @@ export function readCommandLine(argv: readonly string[]): Request {
               ? 'quick'
               : 'run',
     from: values.from,
-    works: presets.get(preset ?? '') ?? (isAll ? works : works.filter((work) => chosen.has(work))),
+    works: withSizes(presets.get(preset ?? '') ?? (isAll ? works : works.filter((work) => chosen.has(work))), values.partitions),
     hasMicro: isAll || hasMicro,
     sides,
     rounds: positive('rounds', values.rounds),
@@ -126,6 +128,7 @@ function parse(argv: readonly string[]) {
         sides: { type: 'string' },
         rounds: { type: 'string', default: '3' },
         scale: { type: 'string', default: '1' },
+        partitions: { type: 'string' },
         profile: { type: 'boolean', default: false },
         'profile-dir': { type: 'string' },
         from: { type: 'string' },
@@ -148,6 +151,17 @@ function worksOf(arg: string): Workload[] {
   if (found.length === 0)
     throw new BenchError(`there is no row "${arg}"`, `there are ${rowIds.join(', ')} and micro; --list shows them`);
   return found;
+}
+
+/** Applies `--partitions` to the workloads of P27. */
+function withSizes(chosen: readonly Workload[], list: string | undefined): readonly Workload[] {
+  if (list === undefined) return chosen;
+  if (!chosen.some(({ rows }) => rows.includes('P27'))) throw new BenchError('--partitions needs P27');
+  const sizes = list.split(',').map((text) => positive('partitions', text));
+  const odd = sizes.find((size) => size % partitionsPerTopic !== 0);
+  if (odd !== undefined) throw new BenchError(`--partitions takes multiples of ${partitionsPerTopic}, not ${odd}`);
+  const sized = largeClusters([...new Set(sizes)]);
+  return chosen.map((work) => sized.find(({ name }) => name === work.name) ?? work);
 }
 
 function expectSideOf(work: Workload, chosen: readonly Side[]): void {

@@ -33,6 +33,7 @@ export type RowId =
   | 'P24'
   | 'P25'
   | 'P26'
+  | 'P27'
   | 'load'
   | 'cores'
   | 'console';

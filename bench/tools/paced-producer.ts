@@ -23,6 +23,7 @@ export interface PacedResult {
   readonly recordsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
+  readonly maxMs: number;
   readonly failures: number;
 }
 
@@ -88,6 +89,7 @@ function resultOf({ latencies, inTime, failures }: Acks, seconds: number): Paced
     recordsPerSecond: inTime / seconds,
     p50Ms: percentile(latencies, 50),
     p99Ms: percentile(latencies, 99),
+    maxMs: percentile(latencies, 100),
     failures,
   };
 }
