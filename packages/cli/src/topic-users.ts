@@ -35,7 +35,7 @@ export function warnOfUnknownDependents(out: Output, { brokersWithoutDependents:
   if (brokers.length > 0) out.warn(`${brokersText(brokers)} must be upgraded to report what depends on a topic`);
 }
 
-/** Adds the kind `unknown` if a broker is too old to report dependents, so that an empty list always means that there are none. */
+/** Adds the kind `unknown` if a broker is too old to report dependents, so that an empty list means that there are none. */
 export function withUnknownDependents(dependents: readonly TopicDependent[], report: UsageReport): readonly TopicDependent[] {
   const isListed = dependents.some(({ kind }) => kind === 'unknown');
   return report.brokersWithoutDependents.length === 0 || isListed ? dependents : [...dependents, { kind: 'unknown', name: null }];

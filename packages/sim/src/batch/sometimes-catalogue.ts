@@ -455,6 +455,9 @@ const rarest: readonly string[] = [
   'share: what became of records could not be written',
   'share: a record waits for its key',
   'share: a member regains a lock',
+  'workload: a seek after a live reset is stored',
+  'workload: a stale map rejoins after a live reset',
+  'workload: a stale transaction after a live reset is aborted',
 ];
 
 export const sometimesCatalogue: RequiredPoints = new Map([

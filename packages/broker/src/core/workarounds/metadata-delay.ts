@@ -1,6 +1,6 @@
 /**
- * Holds a Metadata request until a failover has finished. kafkajs and sarama refresh their metadata as soon as a connection closes,
- * which is before the controller has fenced the dead broker, and they give up after a few attempts to reach it.
+ * Holds a Metadata request until a failover has finished. kafkajs and sarama refresh their metadata as soon as a connection
+ * closes, which is before the controller has fenced the dead broker, and they give up after a few attempts to reach it.
  */
 import type { Timers } from '@jackdaw/base';
 import type { WorkaroundName } from '@jackdaw/metadata';
