@@ -26,7 +26,12 @@ export interface CpuLimitReader {
 
 export function cgroupsOf(controller: 'cpu' | 'memory', read: TextReader): Cgroups {
   const membership = read('/proc/self/cgroup');
-  const v1Path = new RegExp(`^\\d+:(?:\\w+,)*${controller}(?:,\\w+)*:(.*)$`, 'm').exec(membership)?.[1];
+  // Each line has a hierarchy's id, its controllers and the path, which may itself contain colons.
+  const hierarchies = membership.split('\n').map((line) => line.split(':'));
+  const v1Path = hierarchies
+    .find(([, controllers = '']) => controllers.split(',').includes(controller))
+    ?.slice(2)
+    .join(':');
   const names = (v1Path ?? /^0::(.*)$/m.exec(membership)?.[1] ?? '').split('/').filter((name) => name !== '');
   const root = v1Path === undefined ? '/sys/fs/cgroup' : `/sys/fs/cgroup/${controller}`;
   const below = names.map((_name, depth) => [root, ...names.slice(0, depth + 1)].join('/'));
