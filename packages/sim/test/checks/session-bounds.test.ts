@@ -38,7 +38,8 @@ function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, healthySinceMs =
   const live = (id: number, role: string, partitions: readonly object[]): LiveNode => {
     const quorum = { softState: { role, term: 1 } };
     const config = { view: { number: () => 300 } };
-    const services = { quorum, image: () => ({ appliedTerm: 1 }), replicas: { partitions: () => partitions }, config };
+    const replicas = { partitions: () => partitions, lagMonitor: { lastOpenedMs: zero } };
+    const services = { quorum, image: () => ({ appliedTerm: 1 }), replicas, config };
     return { node: { id }, services, label: `node ${id}`, cluster } as unknown as LiveNode;
   };
   const bounds = new SessionBounds(reach as unknown as Reach, { image: { brokers: new Map() } } as unknown as MetadataSafety);

@@ -64,8 +64,14 @@ function isLimitKey(name: string): boolean {
   return Object.values<Limit>(limitTable).some((row) => (row.kind === 'pool' || row.kind === 'ceiling') && row.key === name);
 }
 
+/** A deployment reports a problem in a `.warning` key, which takes effect when `cluster health` prints it. */
+function isPrintedByHealth(name: string): boolean {
+  const command = readFileSync(new URL('cli/src/commands/cluster/health.ts', packages), 'utf8');
+  return name.endsWith('.warning') && withoutComments(command).includes(`'${name}'`);
+}
+
 function isRead(key: ConfigKey): boolean {
-  if (isReadForGroups(key.name) || isLimitKey(key.name)) return true;
+  if (isReadForGroups(key.name) || isLimitKey(key.name) || isPrintedByHealth(key.name)) return true;
   return readersOf(key.name).length > 0 || topicKeysBehind(key.name).some((topicKey) => topicKey.status === 'honoured');
 }
 
