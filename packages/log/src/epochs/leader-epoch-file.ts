@@ -4,7 +4,7 @@
 import type { Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import type { Fs } from '../disk/fs.ts';
-import { encodeCheckpoint, readCheckpoint, replaceFile } from '../files/checkpoint-file.ts';
+import { encodeCheckpoint, readCheckpoint, replaceContent } from '../files/checkpoint-file.ts';
 import { leaderEpochFile } from '../files/file-names.ts';
 import type { PartitionDirectory } from '../files/partition-directory.ts';
 import type { EpochEntry, LeaderEpochCache } from './leader-epoch-cache.ts';
@@ -44,10 +44,11 @@ export async function writeEpochsOfRecords(
   if (epochs.needsWrite(endOffset)) await writeLeaderEpochs(epochs, directory);
 }
 
-async function replaceLeaderEpochs(epochs: LeaderEpochCache, { fs, path }: PartitionDirectory): Promise<void> {
+async function replaceLeaderEpochs(epochs: LeaderEpochCache, directory: PartitionDirectory): Promise<void> {
   const changes = epochs.beginWrite();
   try {
-    await replaceFile(fs, join(path, leaderEpochFile), encodeLeaderEpochs(epochs.entries));
+    await replaceContent(directory.fs, join(directory.path, leaderEpochFile), encodeLeaderEpochs(epochs.entries));
+    await directory.makeListingDurable();
     epochs.onWritten(changes);
   } catch (error) {
     epochs.onWriteFailed();

@@ -26,6 +26,12 @@ export const entriesPerStep = 128;
 
 /** Replaces the file's content durably, off the event loop. */
 export async function replaceFile(fs: Fs, path: string, content: Uint8Array): Promise<void> {
+  await replaceContent(fs, path, content);
+  await fs.syncDirectory(dirname(path));
+}
+
+/** Like `replaceFile`, but a crash may bring the old content back until the caller has synced the directory. */
+export async function replaceContent(fs: Fs, path: string, content: Uint8Array): Promise<void> {
   const temporary = `${path}.tmp`;
   const file = writeNew(fs, temporary, content);
   try {
@@ -34,7 +40,6 @@ export async function replaceFile(fs: Fs, path: string, content: Uint8Array): Pr
     fs.close(file);
   }
   fs.rename(temporary, path);
-  await fs.syncDirectory(dirname(path));
 }
 
 /**

@@ -10,6 +10,7 @@
 import { isTransientError } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import { writeEpochsOfRecords, writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
+import { timeIndexSuffix } from '../files/file-names.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
@@ -92,20 +93,21 @@ async function saveSize(segment: Segment, segments: SegmentList): Promise<void> 
  * Saves indexes, epochs and producer state after the final flush, so that the next open reads only the end of the log. Most of a
  * broker's logs are unchanged or small, and need no sync here.
  */
-export async function saveForClose(log: StoredLog): Promise<void> {
+export async function saveForClose(log: StoredLog, maxUnindexedBytes: number): Promise<void> {
   const { segments, epochs, producers } = log;
   const { fs, directory } = segments.context;
   await writeEpochsOfRecords(epochs, directory, segments.endOffset);
-  const isSynced = hasUnsavedFiles(log) && !isCheapToRebuild(segments);
+  const isSaved = hasUnsavedFiles(log) && !needsNoFiles(log, maxUnindexedBytes);
+  const isSynced = isSaved && !isCheapToRebuild(segments);
   if (segments.active.hasUnsavedIndexes) segments.active.indexes.complete();
-  for (const segment of [...segments.all]) await saveIndexes(segment, isSynced || !segment.isActive);
+  if (isSaved) for (const segment of [...segments.all]) await saveIndexes(segment, isSynced || !segment.isActive);
   for (const segment of [...segments.all]) {
     // Sync any truncation. Otherwise a power loss could bring back a torn tail, which the next startup would report as damage,
     // because the shutdown was clean.
     if (segment.hasUnsyncedTruncation || segment.isInherited) await segment.sync();
     if (segment.hasUnsavedSize) await saveSize(segment, segments);
   }
-  if (segments.endOffset > 0) producers.takeSnapshot();
+  if (isSaved && segments.endOffset > 0) producers.takeSnapshot();
   // A truncation deletes producer snapshots, which a power loss must not bring back.
   if (isSynced || segments.truncations > 0 || !directory.isListingDurable()) await fs.syncDirectory(directory.path);
 }
@@ -115,7 +117,20 @@ function hasUnsavedFiles({ segments, producers }: StoredLog): boolean {
   return segments.endOffset > 0 && producers.snapshots.offsets.at(-1) !== segments.endOffset;
 }
 
+/**
+ * Whether replaying the log at the next startup costs less than creating and reading three files. Index files that exist are kept
+ * up to date, so that none is ever stale. The producers of deleted records must be in the snapshot at the segment's base offset.
+ */
+function needsNoFiles({ segments: { count, active, context }, producers }: StoredLog, maxBytes: number): boolean {
+  if (count > 1 || active.sizeBytes === 0 || active.sizeBytes > maxBytes || active.aborted.sizeBytes > 0) return false;
+  if (active.baseOffset > 0 && !producers.snapshots.offsets.includes(active.baseOffset)) return false;
+  return context.fs.stat(active.path(timeIndexSuffix)) === null;
+}
+
 /** Whether one read of the log rebuilds its indexes and its last snapshot, which costs less than syncing them (B4, B5). */
 function isCheapToRebuild({ count, active, truncations }: SegmentList): boolean {
-  return count === 1 && truncations === 0 && active.sizeBytes <= maxRebuiltBytes && active.aborted.sizeBytes === 0;
+  if (count > 1 || truncations > 0 || active.sizeBytes > maxRebuiltBytes || active.aborted.sizeBytes > 0) return false;
+  // A power loss may keep the old time index. Loading notices that only if the max timestamp is in the batches that it reads,
+  // which start at the last entry of the offset index.
+  return active.indexes.maxTimestampOffset >= (active.indexes.offsets.lastEntry()?.offset ?? -1);
 }

@@ -1,7 +1,7 @@
 /**
  * Opens and recovers the logs that exist in the log directories at startup.
  */
-import { sometimes } from '@jackdaw/base';
+import { Slices, sometimes, type EventLoop } from '@jackdaw/base';
 import { join } from 'node:path';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import { restoreLogs } from '../directories/restore-logs.ts';
@@ -11,6 +11,8 @@ import { loadTopicId } from '../files/partition-metadata.ts';
 import { markRecreated } from '../files/recreated-marker.ts';
 import { saveSyncedOffset } from '../files/salvage-files.ts';
 import { visitAll } from '../parallel.ts';
+import type { PartitionLog } from '../partition/partition-log.ts';
+import { LoadingFs } from './loading-fs.ts';
 import type { LogManagerOptions, UnreadablePartition } from './log-manager-options.ts';
 import { defaultConcurrency, type ManagerParts } from './log-opener.ts';
 
@@ -18,11 +20,11 @@ export class FoundLogs {
   readonly unreadable: UnreadablePartition[] = [];
   /** The partition directories that are listed in a checkpoint but missing from the disk. */
   readonly missing: string[] = [];
-  readonly #options: LogManagerOptions;
+  readonly #options: LogManagerOptions & { readonly loop: EventLoop };
   readonly #parts: ManagerParts;
   readonly #maxConcurrency: number;
 
-  constructor(options: LogManagerOptions, parts: ManagerParts) {
+  constructor(options: LogManagerOptions & { readonly loop: EventLoop }, parts: ManagerParts) {
     this.#options = options;
     this.#parts = parts;
     this.#maxConcurrency = options.maxConcurrency ?? defaultConcurrency;
@@ -32,7 +34,12 @@ export class FoundLogs {
   async open(directory: LogDirectory): Promise<void> {
     try {
       const names = this.#options.fs.list(directory.path);
-      await visitAll(names, this.#maxConcurrency, (name) => this.#openFound(directory, name));
+      // A small log loads without an asynchronous read, so thousands of them would otherwise block the event loop.
+      const slices = new Slices('loading of logs', this.#options.loop);
+      await visitAll(names, this.#maxConcurrency, async (name) => {
+        if (slices.isOver) await new Promise<void>(slices.next);
+        await this.#openFound(directory, name);
+      });
       this.#findMissing(directory, names);
       if (!directory.wasCleanlyShutDown) await this.#makeNamesDurable(directory);
     } catch (error) {
@@ -53,11 +60,7 @@ export class FoundLogs {
     try {
       if (parsed.kind === 'future')
         this.#parts.moves.onFound(directory, path, partitionDirectoryName(parsed.topicName, parsed.partition));
-      if (parsed.kind !== 'live') return;
-      const topicId = loadTopicId(this.#options.fs, path, this.#options.onDamagedFile) ?? '';
-      if (!this.#options.fs.list(path).some((file) => file.includes(logSuffix))) markRecreated(this.#options.fs, path);
-      const config = this.#options.configOf(parsed.topicName);
-      directory.add(await this.#parts.opener.open(directory, { name, topicId, config, isNew: false, path }));
+      if (parsed.kind === 'live') directory.add(await this.#load(directory, name, parsed.topicName));
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noDescriptors') throw error;
       if (error.kind !== 'corrupt') directory.goOffline(error);
@@ -68,6 +71,19 @@ export class FoundLogs {
       this.#options.onDamage?.();
       const consequence = 'the partition directory is kept under a name that ends in -stray, and the replica starts empty';
       this.#options.onDamagedFile?.({ path: error.path, problem: error.message, consequence });
+    }
+  }
+
+  async #load(directory: LogDirectory, name: string, topicName: string): Promise<PartitionLog> {
+    const path = join(directory.path, name);
+    const fs = new LoadingFs(this.#options.fs, path);
+    try {
+      const topicId = loadTopicId(fs, path, this.#options.onDamagedFile) ?? '';
+      if (!fs.list(path).some((file) => file.includes(logSuffix))) markRecreated(fs, path);
+      const config = this.#options.configOf(topicName);
+      return await this.#parts.opener.open(directory, { name, topicId, config, isNew: false, path }, { fs });
+    } finally {
+      fs.forget();
     }
   }
 

@@ -41,6 +41,7 @@ export interface LogManagerOptions {
   producerMemory?: PartitionLogOptions['producerMemory'];
   tailCache: TailCacheOptions;
   openSegments?: OpenSegmentsLimits;
+  maxUnindexedBytes?: PartitionLogOptions['maxUnindexedBytes'];
   codecs?: Codecs;
   processes: Processes;
   /** Without this, no directory ever counts as stalled. */

@@ -44,8 +44,12 @@ export class LogOpener {
    * Opens a log. A restored stray directory is recovered in full, because no checkpoint or clean shutdown marker covers it.
    * Rejects with StorageError.
    */
-  async open(directory: LogDirectory, { path, ...log }: LogToOpen, { wasStray = false } = {}): Promise<PartitionLog> {
-    const { fs, clock, maxProducerIdExpirationMs, codecs, onSynced } = this.#options;
+  async open(
+    directory: LogDirectory,
+    { path, ...log }: LogToOpen,
+    { wasStray = false, fs = this.#options.fs } = {},
+  ): Promise<PartitionLog> {
+    const { clock, maxProducerIdExpirationMs, codecs, onSynced } = this.#options;
     const { name } = log;
     const isCheckpointed = !log.isNew && !wasStray;
     // The copy of a moving log has no high watermark, and may be opened long after the run in which it was written.
@@ -76,6 +80,7 @@ export class LogOpener {
       tailCache: this.#tailCache,
       openSegments: this.#openSegments,
       smallRolls: this.#smallRolls,
+      maxUnindexedBytes: this.#options.maxUnindexedBytes,
       onDamage: this.#options.onDamage,
       onDamagedFile: this.#options.onDamagedFile,
       onCorrupt: () =>

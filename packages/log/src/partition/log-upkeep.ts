@@ -231,7 +231,8 @@ export class LogUpkeep {
   /** Whether `prepareClose` has anything to do. */
   get needsClosePreparation(): boolean {
     const { status, epochs, segments } = this.#log.current;
-    return !status.isOver && (epochs.needsWrite(segments.endOffset) || !segments.context.directory.hasDurableListing);
+    if (status.isOver) return false;
+    return epochs.needsWrite(segments.endOffset) || segments.active.isInherited || !segments.context.directory.hasDurableListing;
   }
 
   /**
@@ -243,8 +244,8 @@ export class LogUpkeep {
     const { status, segments, flusher } = this.#log.current;
     const { directory } = segments.context;
     const { path } = directory;
+    if (!status.isOver && segments.active.isInherited) flusher.markDirty(this.#log);
     if (status.isOver || directory.hasDurableListing) return;
-    if (segments.active.isInherited) flusher.markDirty(this.#log);
     try {
       await directory.makeListingDurable();
     } catch (error) {

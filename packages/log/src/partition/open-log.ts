@@ -90,6 +90,7 @@ export class OpenLog {
    * stopped at the corrupt batch.
    */
   isCopying = false;
+  readonly #maxUnindexedBytes: number;
 
   constructor(options: PartitionLogOptions, loaded: LoadedLog) {
     const { segments, epochs, producers, report } = loaded;
@@ -99,6 +100,7 @@ export class OpenLog {
     this.clock = options.clock;
     this.codecs = options.codecs ?? null;
     this.config = options.config;
+    this.#maxUnindexedBytes = options.maxUnindexedBytes ?? 0;
     this.recoveryPointAtOpen = options.recoveryPoint;
     this.unconfirmedEpoch = loaded.unconfirmedEpoch;
     this.unconfirmedRaises = loaded.unconfirmedRaises;
@@ -176,7 +178,10 @@ export class OpenLog {
   async save(): Promise<void> {
     try {
       await this.commits.flush();
-      if (!this.status.isClosed) await saveForClose(this);
+      // A sync of a recovered log may be in progress although all its records are durable. Closing relies on its result.
+      await this.commits.settled();
+      this.status.expectOnline();
+      if (!this.status.isClosed) await saveForClose(this, this.#maxUnindexedBytes);
     } catch (error) {
       // The log may have been closed and its directory renamed during the write.
       if (!this.status.isClosed) throw error;

@@ -48,6 +48,8 @@ export interface PartitionLogOptions {
   openSegments: OpenSegments;
   /** Limits how often small segments roll, across all logs of a broker. By default the log has a separate limit. */
   smallRolls?: SmallRolls;
+  /** A log of at most this size closes without index files and without a producer snapshot. Default: 0. */
+  maxUnindexedBytes?: number | undefined;
   /** Used to decompress batches in timestamp lookups. Without codecs, a lookup returns the batch's base offset. */
   codecs?: Codecs;
   /** Throws a `noSpace` StorageError if the disk lacks room for `bytes`. By default no space is reserved. */

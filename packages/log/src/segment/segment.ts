@@ -405,9 +405,9 @@ export class Segment {
         await this.#saveFile(transactionIndexSuffix, this.aborted.chunks(abortedBytes));
         await this.#markAborts();
       } else if (!this.#isDeleted) {
-        this.context.fs.unlink(this.path(hasAbortsSuffix));
-        this.context.fs.unlink(this.path(transactionChecksumSuffix));
-        this.context.fs.unlink(this.path(transactionIndexSuffix));
+        // These files rarely exist, and a failed unlink costs several times as much as a stat.
+        const paths = [hasAbortsSuffix, transactionChecksumSuffix, transactionIndexSuffix].map((suffix) => this.path(suffix));
+        for (const path of paths) if (fs.stat(path) !== null) fs.unlink(path);
       }
       if (indexes.isPartial) return;
       // Write the offset and time indexes last, because recovery takes a time index as proof that the transaction index was

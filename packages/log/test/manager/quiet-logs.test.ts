@@ -20,6 +20,7 @@ const unhurried: BackgroundPace = { sleep: () => Promise.resolve(), shouldContin
 class Disk {
   readonly clock = new ManualClock(0, startMs);
   syncs = 0;
+  readonly #options: Partial<LogManagerOptions>;
   readonly fs = new MemoryFs({
     latencyMs: (operation, path) => {
       if (!operation.startsWith('sync') || !path.startsWith('/data/t-')) return 0;
@@ -29,8 +30,17 @@ class Disk {
     },
   });
 
+  constructor(options: Partial<LogManagerOptions> = {}) {
+    this.#options = options;
+  }
+
   async open(options: Partial<LogManagerOptions> = {}): Promise<LogManager> {
-    const manager = await openSeveral(this.fs.mount(), { directories: ['/data'], clock: this.clock, ...options });
+    const manager = await openSeveral(this.fs.mount(), {
+      directories: ['/data'],
+      clock: this.clock,
+      ...this.#options,
+      ...options,
+    });
     this.fs.syncDirectoryNow('/');
     return manager;
   }
@@ -153,9 +163,10 @@ test('a periodic checkpoint leaves the disk idle for most of its time', async ()
     sleptMs += delayMs;
     return Promise.resolve();
   };
-  assert.equal(await disk.syncsPerLog(() => checkpoint(manager, { ...unhurried, sleep })), 3);
+  assert.equal(await disk.syncsPerLog(() => checkpoint(manager, { ...unhurried, sleep })), 2);
   assert.deepEqual(new Set(bursts), new Set([6]));
-  assert.equal(sleptMs, 3 * count * 3 * 4);
+  assert.equal(sleptMs, bursts.length * 3 * 6 * 4);
+  assert.equal(bursts.length, Math.floor(count / 3));
 });
 
 test('B6: a checkpoint that ends early advances only the logs whose epochs it wrote, and the next continues', async () => {
@@ -167,18 +178,72 @@ test('B6: a checkpoint that ends early advances only the logs whose epochs it wr
   }
 });
 
-test('a clean start lists the directory of a log at most three times', async (context) => {
+const small = { maxUnindexedBytes: 7_000 };
+
+function derivedFiles({ fs }: Disk): string[] {
+  return fs.list('/data/t-0').filter((name) => /\.(index|timeindex|snapshot)$/.test(name));
+}
+
+test('a clean start lists the directory of a small log once, and reads its segment once', async (context) => {
+  const disk = new Disk(small);
+  await stop(await disk.withLogs());
+  const [list, read, readSmall] = (['list', 'read', 'readSmall'] as const).map((name) => context.mock.method(disk.fs, name));
+  assert.equal(await disk.syncsPerLog(() => disk.open()), 0);
+  assert.equal(list?.mock.calls.filter(({ arguments: [path] }) => path === '/data/t-0').length, 1);
+  const reads = [...(read?.mock.calls ?? []), ...(readSmall?.mock.calls ?? [])];
+  assert.equal(reads.filter(({ arguments: [, target] }) => target?.length === batchOfSize(100).length).length, count);
+});
+
+test('B4, B5: a small log closes without index files and a snapshot, and gets them once it has grown', async () => {
+  const disk = new Disk(small);
+  let manager = await disk.withLogs();
+  for (const [producerId, files] of [0, 0, 3].entries()) {
+    append(logOf(manager, 't'), batchOfSize(3_000, { producerId, producerEpoch: 0, baseSequence: 0 }));
+    const expected = await contentOf(logOf(manager, 't'));
+    await stop(manager);
+    assert.equal(derivedFiles(disk).length, files);
+    manager = await disk.open();
+    assert.deepEqual(await contentOf(logOf(manager, 't')), expected);
+    assert.equal(logOf(manager, 't').recovery.wasUnclean, false);
+  }
+});
+
+test('B4: a small log that has index files keeps them up to date', async () => {
   const disk = new Disk();
   await stop(await disk.withLogs());
-  const list = context.mock.method(disk.fs, 'list');
-  assert.equal(await disk.syncsPerLog(() => disk.open()), 0);
-  assert.ok(list.mock.calls.filter(({ arguments: [path] }) => path === '/data/t-0').length <= 3);
+  const manager = await disk.open(small);
+  append(logOf(manager, 't'), batchOf(['a'], { timestamp: startMs + 5_000 }));
+  await stop(manager);
+  assert.equal(logOf(await disk.open(), 't').recovery.rebuiltIndexes, 0);
+});
+
+test('B4: a power cut after a clean stop does not hide a max timestamp in the middle of a log', async () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const disk = new Disk();
+    let manager = await disk.open();
+    await manager.getOrCreate({ topicName: 't', topicId, partition: 0 }, { ...defaultLogConfig, indexIntervalBytes: 0 });
+    append(logOf(manager, 't'), batchOf(['first'], { timestamp: startMs }));
+    await stop(manager);
+    await disk.fs.syncDirectory('/data/t-0');
+    for (const name of derivedFiles(disk)) {
+      const file = disk.fs.open(`/data/t-0/${name}`, 'write');
+      disk.fs.dataSyncNow(file);
+      disk.fs.close(file);
+    }
+    manager = await disk.open();
+    for (const timestamp of [startMs + 1_000, startMs, startMs, startMs])
+      append(logOf(manager, 't'), batchOf(['x'.repeat(5_000)], { timestamp }));
+    const expected = await logOf(manager, 't').maxTimestampOffset();
+    await stop(manager);
+    disk.fs.crash('random', new Prng(seed));
+    assert.deepEqual(await logOf(await disk.open(), 't').maxTimestampOffset(), expected, `seed ${seed}`);
+  }
 });
 
 test('B1, B4, B5: kills and clean stops in any order, and then a power cut, leave every log intact', async () => {
-  for (let seed = 1; seed <= 150; seed++) {
+  for (let seed = 1; seed <= 300; seed++) {
     const prng = new Prng(seed);
-    const disk = new Disk();
+    const disk = new Disk(seed % 2 === 0 ? small : {});
     const onDamagedFile = (damage: unknown): never => assert.fail(`seed ${seed}: ${JSON.stringify(damage)}`);
     let manager = await disk.open();
     await manager.getOrCreate({ topicName: 't', topicId, partition: 0 }, defaultLogConfig);
@@ -196,6 +261,8 @@ test('B1, B4, B5: kills and clean stops in any order, and then a power cut, leav
       const expected = await contentOf(log);
       const isClean = prng.chance(0.6);
       if (isClean) await stop(manager);
+      // Until the journal has recorded a truncation, recovery must assume that the records in it are missing from the log.
+      else await manager.directories[0]?.journal.writeControlEntries();
       disk.fs.crash(isClean && prng.chance(0.7) ? (prng.chance(0.5) ? 'random' : 'loseUnsynced') : 'processOnly', prng);
       manager = await disk.open({ onDamagedFile });
       assert.deepEqual(await contentOf(logOf(manager, 't')), expected, `seed ${seed}`);

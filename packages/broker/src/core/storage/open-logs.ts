@@ -59,6 +59,8 @@ export interface OpenLogsOptions {
  * that raised memory use from 124 to 132 MB with no gain in speed.
  */
 const tailCache = { maxTotalBytes: 16 * 1024 * 1024, maxBytesPerLog: 512 * 1024 };
+/** Loading reads this much of a log at once, and then rebuilds its indexes faster than it could read their files. */
+const maxUnindexedBytes = 64 * 1024;
 
 export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): Promise<LogManager> {
   for (const directory of config.logDirs) tryMakeDirectory(options.platform.fs, directory);
@@ -110,9 +112,12 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
       ...defaultOpenSegmentsLimits,
       ...activeSegmentLimits(options.platform.maxDescriptors),
       maxOpenSegments: idleSegmentLimit(options.platform.maxDescriptors),
+      maxIndexBytes: scaledToMemory(defaultOpenSegmentsLimits.maxIndexBytes, memoryLimitOf(options.platform)),
       maxActiveIndexBytes: memoryLimitOf(options.platform) / 8,
     },
     tailCache: tailCacheOf(options),
+    // Few logs of a simulated run are larger than the limit.
+    maxUnindexedBytes: buggify('broker: small logs get index files') ? 0 : maxUnindexedBytes,
     codecs: nodeCodecs,
     processes,
     newUuid: () => uuidOf(random.bytes(uuidBytes)),
