@@ -25,34 +25,49 @@ import type { ControllerContext, OperationResult } from './operation.ts';
 export const maxElectionsPerRound = maxChangesAtOnce;
 
 /**
- * Fences brokers with expired sessions one at a time, so that each sees the effects of the previous one. A broker with many
- * partitions is handled in batches, and the last batch fences it. Its session ends before the first, which keeps it out of the
- * ISRs that it has left.
+ * Fences brokers with expired sessions. Each batch sees the effects of the previous one. Brokers that have failed together take
+ * turns, so that the busy partitions of one do not wait for the quiet partitions of another.
  */
 export function* fenceStaleBrokers(image: MetadataImage, context: ControllerContext): Generator<OperationResult<null>, void> {
+  const unfinished: Generator<OperationResult<null>, void>[] = [];
   for (;;) {
     const stale = context.heartbeats.staleBrokers(context.nowMs)[0];
-    if (stale === undefined) return;
-    const { brokerId, brokerEpoch, streamBroken } = stale;
-    context.heartbeats.remove(brokerId);
-    const current = (): BrokerRegistration | null => {
-      const broker = image.brokers.get(brokerId);
-      return broker === undefined || broker.brokerEpoch !== brokerEpoch || broker.fenced ? null : broker;
-    };
-    if (current() === null) continue;
-    if (streamBroken) sometimes('controller: broker fenced because its stream broke');
-    else sometimes('controller: broker fenced because its session ended');
-    for (const part of changeInParts(image, context, leavingIsrs(image, brokerId))) {
-      // A new incarnation may have registered in the meantime, which already made these changes.
-      if (current() === null) break;
-      yield part;
-    }
-    const broker = current();
-    if (broker === null) continue;
-    const decision = new Decision(image, context);
-    fenceBroker(image, decision, { broker, reason: streamBroken ? 'stream-broken' : 'session-expired' });
-    yield decision.result(null);
+    const fencing = stale === undefined ? unfinished.shift() : fenceStaleBroker(image, context, stale);
+    if (fencing === undefined) return;
+    const step = fencing.next();
+    if (step.done === true) continue;
+    unfinished.push(fencing);
+    yield step.value;
   }
+}
+
+/**
+ * A broker with many partitions is handled in batches, and the last batch fences it. Its session ends before the first, which
+ * keeps it out of the ISRs that it has left.
+ */
+function* fenceStaleBroker(
+  image: MetadataImage,
+  context: ControllerContext,
+  { brokerId, brokerEpoch, streamBroken }: ReturnType<ControllerContext['heartbeats']['staleBrokers']>[number],
+): Generator<OperationResult<null>, void> {
+  context.heartbeats.remove(brokerId);
+  const current = (): BrokerRegistration | null => {
+    const broker = image.brokers.get(brokerId);
+    return broker === undefined || broker.brokerEpoch !== brokerEpoch || broker.fenced ? null : broker;
+  };
+  if (current() === null) return;
+  if (streamBroken) sometimes('controller: broker fenced because its stream broke');
+  else sometimes('controller: broker fenced because its session ended');
+  for (const part of changeInParts(image, context, leavingIsrs(image, brokerId))) {
+    // A new incarnation may have registered in the meantime, which already made these changes.
+    if (current() === null) break;
+    yield part;
+  }
+  const broker = current();
+  if (broker === null) return;
+  const decision = new Decision(image, context);
+  fenceBroker(image, decision, { broker, reason: streamBroken ? 'stream-broken' : 'session-expired' });
+  yield decision.result(null);
 }
 
 /**

@@ -44,6 +44,24 @@ test('a timed-out broker loses its partitions in batches, and the last batch fen
   assert.equal(cluster.committed.isActiveBroker(1), false);
 });
 
+test('brokers that time out together take turns, so that neither waits for all partitions of the other', () => {
+  const cluster = TestController.withBrokers([1, 2, 3]);
+  cluster.createTopic(
+    't',
+    Array.from({ length: 2 * many }, (_, partition) => [partition < many ? 1 : 2, 3]),
+  );
+  cluster.nowMs = 8_000;
+  cluster.heartbeat(3);
+  cluster.nowMs = 10_000;
+  const formerLeaders = cluster.tick().entries.map((entry) => {
+    const [first] = decodeRecordBatch(entry);
+    return first?.type === 'partitionChange' && (first.partitionId < many ? 1 : 2);
+  });
+  assert.deepEqual(formerLeaders, [1, 2, 1, 2, 1, 2]);
+  assert.deepEqual(leadersOf(cluster), [3]);
+  assert.deepEqual([cluster.committed.isActiveBroker(1), cluster.committed.isActiveBroker(2)], [false, false]);
+});
+
 test('a controlled shutdown marks the broker first and moves its partitions in batches', () => {
   const cluster = withManyPartitions();
   const { entries } = cluster.heartbeat(1, { wantShutDown: true });
