@@ -138,6 +138,7 @@ test('CPU throttling is named instead of the disk or the link that it makes seem
     withReports({ ...throttled, symptoms: [{ ...slowWrites, operation: 'compaction' }] }),
     factsOf({ sickBrokers: sick('disk') }, [{}, throttled]),
     factsOf({ sickBrokers: sick('link') }, [{}, throttled]),
+    factsOf({ sickBrokers: sick('slow') }, [{}, throttled]),
     factsOf({ staleNodes: [2] }, [{}, throttled]),
   ];
   for (const text of cases.map(textOf)) {
@@ -151,6 +152,7 @@ test('a slow disk or link is still named under a CPU limit', () => {
   assert.match(textOf(withReports({ symptoms: [slowWrites], ...slowDisk })), /fsyncs take 700 ms.*CPU limit.*volumes.*CPU limit/);
   const sickBrokers = [{ brokerId: 2, isSidelined: true, reason: 'disk', detail: 'late', sinceMs: 0 }];
   assert.match(textOf(factsOf({ sickBrokers }, [{}, slowDisk])), /Check that disk/);
+  assert.match(textOf(factsOf({ sickBrokers }, [{}, { ...throttled, fsyncMs: 260, cpuDelayMs: 60 }])), /Check that disk/);
   const laggingReplicas = [{ brokerId: 2, lagMs: 800 }];
   const lightly = { cpuLimitMillicores: 1_000, cpuThrottledPercent: 10, cpuDelayMs: 12 };
   assert.match(textOf(withReports({ symptoms: [slowWrites], laggingReplicas, ...lightly })), /2 lags\. Check the network[^;]*$/);

@@ -20,8 +20,8 @@ export interface HealthFacts extends Omit<HealthSurvey, 'reliableNodes' | 'quoru
 const lowDiskFraction = 0.1;
 /** A disk that rejects writes with this much room has run out of something else than bytes. */
 const roomyFraction = 0.05;
-/** A disk that is this slow is named even if its broker is throttled too. */
-const slowFsyncMs = 250;
+/** A disk that is this slow is named even if its broker is throttled too. By default it is enough to get a broker sidelined. */
+const slowFsyncMs = 100;
 const impacts: readonly HealthImpact[] = ['unavailable', 'degraded', 'warning'];
 
 /** Returns the findings, the most severe first, and symptoms before causes. There are none for a healthy cluster. */
@@ -77,7 +77,9 @@ function connectionLimits(facts: HealthFacts): Map<number, string> {
 /** One tenant's leak can use up the connections, so this is only a warning. */
 function connectionFinding(nodeId: number, limit: string): HealthFinding {
   const findLeak = 'find the client that has the connections with `jackdaw client list`, and set max.connections.per.ip';
-  const remedy = /ulimit -n|EMFILE/.test(limit) ? `raise \`ulimit -n\` and restart the broker, or ${findLeak}` : findLeak;
+  let remedy = findLeak;
+  if (/ulimit -n|EMFILE/.test(limit)) remedy = `raise \`ulimit -n\` and restart the broker, or ${findLeak}`;
+  else if (limit.includes('EADDRINUSE')) remedy = 'stop the process that has taken its port';
   return {
     kind: 'failing_requests',
     impact: 'warning',
@@ -139,7 +141,7 @@ function* nodeFindings(facts: HealthFacts): Generator<HealthFinding> {
 
 /** The controller sees only that a broker is late, so it blames the disk or a link of one that is throttled. */
 function remedyFor(sick: SickBroker, facts: HealthFacts): string {
-  const isLate = ['disk', 'link', 'silent'].includes(sick.reason) && (sick.readmitInMs ?? null) === null;
+  const isLate = ['disk', 'link', 'silent', 'slow'].includes(sick.reason) && (sick.readmitInMs ?? null) === null;
   return (isLate ? throttlingRemedy(sick.brokerId, facts) : null) ?? sickBrokerRemedy(sick);
 }
 
