@@ -189,7 +189,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
         'log truncated after a restart: the leader lacks these records. They are above the saved high watermark, but that ' +
           'can be a few seconds old',
       );
-    } else logger.info(fields, 'log truncated');
+    } else if (isFull || offset < formerEndOffset) logger.info(fields, 'log truncated');
   }
 
   onTruncationRejected(partition: Partition, plan: Truncation): void {
