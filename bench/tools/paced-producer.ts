@@ -34,7 +34,8 @@ const maxOverrunMs = 30_000;
 
 export async function producePaced(load: PacedLoad): Promise<PacedResult> {
   const cluster = await Cluster.connect({ bootstrapServers: load.bootstrap });
-  const producer = new Producer(cluster, { acks: -1, lingerMs: tickMs, batchSizeBytes: 128 << 10, bufferBytes });
+  // The records of one tick are sent together, so a linger would only add to their latency.
+  const producer = new Producer(cluster, { acks: -1, lingerMs: 0, batchSizeBytes: 128 << 10, bufferBytes });
   try {
     await cluster.fetchMetadata(load.topics);
     const began = performance.now();
@@ -76,7 +77,7 @@ async function sendAll(producer: Producer, { topics, recordBytes, ...load }: Pac
     producer.send({ topic: topics[i % topics.length] as string, partition: 0, value }).then(onAcked, () => acks.failures++);
   };
   for (let sent = 0; sent < total && performance.now() < until + maxOverrunMs && load.signal?.aborted !== true;) {
-    const due = Math.min(total, Math.floor(((performance.now() - began) / 1000) * load.recordsPerSecond));
+    const due = Math.min(total, 1 + Math.floor(((performance.now() - began) / 1000) * load.recordsPerSecond));
     while (sent < due) sendOne(sent++);
     await new Promise((resolve) => setTimeout(resolve, tickMs));
   }
