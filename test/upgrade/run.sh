@@ -53,6 +53,7 @@ if git -C "$root" merge-base --is-ancestor ac2dc172 "$release"; then
   # Since 0.7.0, `npm ci` builds only the bundles.
   [ -d "$work/old/packages/log/dist/src" ] || (cd "$work/old" && node_modules/.bin/tsc -b --noCheck packages/log)
   node "$root/dist/test/upgrade/power-cut.js" "$work/old" 10
+  node "$root/dist/test/upgrade/crash-rollback.js" "$old"
 fi
 # Releases since 0.7.0 take partitions over from a stopping leader. This is too slow for the gate, which runs without --tls.
 if $has_tls && git -C "$root" merge-base --is-ancestor a10c06765 "$release"; then
