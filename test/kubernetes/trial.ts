@@ -65,6 +65,12 @@ export class Trial {
     await this.#record(operation, 'downtime');
   }
 
+  /** Like `withDowntime`, for an action during which writes may fail with this error, and with no other. */
+  async withFailingWrites(operation: string, allowedError: RegExp, action: () => Promise<unknown>): Promise<void> {
+    await action();
+    await this.#record(operation, 'downtime', allowedError);
+  }
+
   /** Expects the action to fail with this message, without changing the release's objects. */
   async rejected(operation: string, message: RegExp, action: () => Promise<unknown>): Promise<void> {
     const before = await this.release.fingerprint();
@@ -77,8 +83,10 @@ export class Trial {
     return this.#load.close();
   }
 
-  async #record(operation: string, kind: Row['kind']): Promise<void> {
-    this.#onRow({ operation, kind, healthNotes: this.#healthNotes.splice(0), ...(await this.#load.report()) });
+  async #record(operation: string, kind: Row['kind'], allowedError?: RegExp): Promise<void> {
+    const report = await this.#load.report();
+    const errors = report.errors.filter((error) => allowedError?.test(error) !== true);
+    this.#onRow({ operation, kind, healthNotes: this.#healthNotes.splice(0), ...report, errors });
   }
 }
 

@@ -13,7 +13,8 @@ export async function keepLogins(trial: Trial): Promise<void> {
     await release.jackdaw('user', 'list');
   });
 
-  await trial.withDowntime('lock clients out of a broker, and roll back', async () => {
+  // The broker gets its leaderships back 20 s after its start. If the rollback takes longer, the producer cannot log in there.
+  await trial.withFailingWrites('lock clients out of a broker, and roll back', /the broker supports SCRAM-SHA-256/, async () => {
     // The chart prevents this mistake, so it is made in the ConfigMap.
     const configMap = await release.kubectl('get', 'configmap', release.name, '-o', 'json');
     const broken = configMap.replace('mechanisms=SCRAM-SHA-512,', 'mechanisms=');
