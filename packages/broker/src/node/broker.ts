@@ -22,7 +22,7 @@ import { rpcAddressOf } from '../core/quorum/rpc-address.ts';
 import { withCheckedPeers } from '../runtime/rpc/checked-peers.ts';
 import { highWatermark } from '../core/storage/maintenance.ts';
 import { NodeEnvironment } from './environment.ts';
-import { isNeededForClients } from './needed-for-clients.ts';
+import { NeedForClients } from './needed-for-clients.ts';
 import { ReadinessDelay } from './readiness-delay.ts';
 import { memoryWarningsOf } from '../runtime/platform/broker-limits.ts';
 import { NodeParts } from './parts.ts';
@@ -40,8 +40,8 @@ export type { Broker, StartOptions } from './started-broker.ts';
 const controlledShutdownMs = 10_000;
 /** How often a slow stop logs what it is waiting for. */
 const stopReminderMs = 5_000;
-/** Below the timeout of the Helm chart's readiness probe. */
-const readinessPingTimeoutMs = 2_000;
+/** Well below the timeout of the Helm chart's readiness probe, which waits for the ping of a dead peer. */
+const readinessPingTimeoutMs = 1_000;
 
 /**
  * Starts a node. Rejects with a user-facing message if a directory is locked or belongs to another cluster, a port is in use,
@@ -349,6 +349,13 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     return settledReport(input, new Slices('GET /health/settled', platform, { isPeriodic: true }));
   };
   const settling = new ReadinessDelay(platform.clock, config.view.number('jackdaw.ready.settled.timeout.ms'));
+  const need = needForClients(parts);
+  const reportReadiness = (): Promise<HealthReport> =>
+    settling.report(isReady(), {
+      sideline: core.metadata.image.brokers.get(config.nodeId)?.sideline ?? null,
+      settled: isSettled,
+      isNeededForClients: (isStandIn) => need.isNeeded(isStandIn),
+    });
   const encodedReport = (): Uint8Array =>
     encodeBody(apis.describeHealth.response, 0, { ...parts.monitor.report(), throttleTimeMs: 0, errorCode: ErrorCode.NONE });
   const rpcHandlers = {
@@ -377,7 +384,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     },
     admin: metrics && {
       metrics,
-      isReady: () => settling.report(isReady(), { settled: isSettled, isNeededForClients: () => checkNeedForClients(parts) }),
+      isReady: reportReadiness,
       isStarted: () => health.started(),
       isSettled,
       applications: consoleCore.application === null ? [] : [consoleCore.application],
@@ -385,18 +392,16 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
   };
 }
 
-function checkNeedForClients({ core, services, environment }: NodeParts): Promise<boolean> {
+function needForClients({ core, services, environment }: NodeParts): NeedForClients {
   const { config, platform } = environment;
-  const { image } = core.metadata;
-  const clusterId = services.clusterId();
-  return isNeededForClients({
+  return new NeedForClients({
     nodeId: config.nodeId,
-    clusterId,
-    brokers: image.brokers,
-    wallMs: platform.clock.wallMs(),
+    clock: platform.clock,
+    clusterId: () => services.clusterId(),
+    brokers: () => core.metadata.image.brokers.values(),
     ping: async (id) => {
-      const address = rpcAddressOf(image, id, config.controllerListener.name);
-      const request = { clusterId, wantsReadiness: true, timeoutMs: readinessPingTimeoutMs };
+      const address = rpcAddressOf(core.metadata.image, id, config.controllerListener.name);
+      const request = { clusterId: services.clusterId(), wantsReadiness: true, timeoutMs: readinessPingTimeoutMs };
       return address === undefined ? 'failed' : await pingNode(platform.rpc, address, request);
     },
   });

@@ -31,8 +31,11 @@ export interface PingRequestMessage {
   clusterId: string;
 }
 
-/** A `delayed` broker serves and has caught up, but fails /health/ready until the cluster has settled. */
-export type Readiness = 'ready' | 'delayed' | 'unready';
+/**
+ * A `delayed` broker serves and has caught up, but fails /health/ready until the cluster has settled. A `stand-in` waits too, but
+ * passes /health/ready, because no other broker does.
+ */
+export type Readiness = 'ready' | 'stand-in' | 'delayed' | 'unready';
 
 export interface PingResponseMessage {
   clusterId: string;
