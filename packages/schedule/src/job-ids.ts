@@ -12,8 +12,12 @@ export function deliveredIdOf(headers: readonly RecordHeader[]): Uint8Array | nu
 }
 
 /**
- * Returns the job's `jackdaw-dedup-id` headers. If the job replaces another or its id was cancelled, a header from `idMarkers`
- * precedes the id, so that the job topic does not reject it as a duplicate. A replacement has a `deliver-id`, but no other id.
+ * Returns the `jackdaw-dedup-id` headers with which a due job is written to the job topic. Usually that is one header, the id.
+ *
+ * In two cases the job topic may already know the id, although the job is no duplicate. A marker from `idMarkers` then comes
+ * first, and relaxes the topic's check:
+ * - The job is a replacement: it has a `deliver-id`, but has no `jackdaw-dedup-id` and does not repeat.
+ * - An earlier job with this id was cancelled (`isFreed`).
  */
 export function idHeadersOf(headers: readonly RecordHeader[], isFreed: boolean): RecordHeader[] {
   const id = deliveredIdOf(headers);

@@ -31,7 +31,7 @@ export interface AcquiredRecords {
   readonly deliveryCount: number;
   /** How many of the deliveries do not count as attempts. Absent if all do. */
   readonly postponements?: number;
-  /** One of the protocol's `previousAttempts`. */
+  /** How the previous attempt ended, such as by a reported error or a crash. The values are `previousAttempts` in `protocol`. */
   readonly previousAttempt?: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Finds out who uses topics, what depends on them, and which topics nobody uses, by merging what every broker has seen.
+ * Merges the usage reports of all brokers, to list each topic's producers, readers and dependents, and to find unused topics.
  *
  * Any broker may have served a topic at some time. So a topic is unused only for as long as all of them agree, and for no time at
  * all if one of them does not respond.

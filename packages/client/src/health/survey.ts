@@ -105,7 +105,8 @@ export async function surveyHealth<Members extends ClusterMembers>(
   const canSideline = [...positions.values()].some(({ featureLevel }) => featureLevel >= jackdawLevels.since060);
   const verdicts = quorum !== null && canSideline ? await source.sickBrokers(via) : [];
 
-  // Later sources know more about a broker, but an operator's verdict must not hide a hung disk.
+  // The disk probes, the metadata and the controller each add more detail, so a later entry replaces an earlier one. The key
+  // includes the reason, so that a broker that an operator has sidelined is also reported for its hung disk.
   const sick = new Map<string, SickBroker>();
   const add = (one: SickBroker): void => void sick.set(`${one.brokerId} ${one.reason}`, one);
   const obstacle = canSideline ? null : `${jackdawVersionFeature} is below ${jackdawLevels.since060}`;

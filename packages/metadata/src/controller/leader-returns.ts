@@ -81,7 +81,10 @@ export class LeaderReturns {
   }
 }
 
-/** Returns the brokers that do not lead a partition that prefers them, and those of them that are in such a partition's ISR. */
+/**
+ * A broker is `displaced` if it is the preferred replica of a partition that it does not lead. It is also `electable` if it is
+ * in the ISR of at least one such partition.
+ */
 function findDisplacedLeaders(image: MetadataImage): Record<'displaced' | 'electable', ReadonlySet<NodeId>> {
   const displaced = new Set<NodeId>();
   const electable = new Set<NodeId>();

@@ -41,7 +41,10 @@ export interface AdminServerOptions {
   readonly tls?: HttpTls | null;
   /** Requests for other than metrics and health paths go to the first application that accepts the path. */
   readonly applications?: readonly HttpApplication[];
-  /** Selects the requests that get no metrics, and only the status of health checks, because both name topics and groups. */
+  /**
+   * Recognizes requests from the public. Metrics and health details name topics and groups, so for these requests /metrics
+   * returns 404, and a health check returns only its status.
+   */
   readonly isPublic?: RequestFilter;
   /** Called with what a handler threw; the client gets status 500. */
   readonly onError: (error: unknown) => void;
