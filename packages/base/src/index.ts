@@ -2,6 +2,7 @@
  * Primitives that every package may use: assertions, injected time and randomness, branded ids and small utilities. The package
  * has no dependencies, not even on Node.js.
  */
+export { abridged } from './abridged.ts';
 export { maxOf, minOf, pushAll } from './arrays.ts';
 export { assert, expectDefined, InvariantError, rethrowIfAssertion, unreachable } from './assert.ts';
 export { Backoff, exponentialBackoffMs } from './backoff.ts';

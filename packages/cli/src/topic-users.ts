@@ -1,5 +1,5 @@
 /** The warnings about a topic's users and dependents, for the commands that show or delete topics. */
-import { errorMessageOf } from '@jackdaw/base';
+import { abridged, errorMessageOf } from '@jackdaw/base';
 import {
   describeDependent,
   describeTopicUsage,
@@ -86,8 +86,7 @@ export async function warnBeforeDeletion(
 }
 
 function abridge(mentions: readonly string[], max = maxMentions): string {
-  const more = mentions.length > max ? `, and ${mentions.length - max} more` : '';
-  return `${mentions.slice(0, max).join(', ')}${more}`;
+  return abridged(mentions, max, { hasSerialComma: true });
 }
 
 function mentionOf({ role, kind, name, user, clientId, address }: TopicUser): string {

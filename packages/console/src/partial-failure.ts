@@ -1,6 +1,7 @@
 /**
  * Reports a change to several partitions or topics that the brokers applied only in part.
  */
+import { abridged } from '@jackdaw/base';
 import { KafkaError, type Outcome } from '@jackdaw/client';
 import { unavailable } from '@jackdaw/http';
 
@@ -27,9 +28,6 @@ export function withProgress(error: unknown, progress: string): unknown {
 }
 
 function namesOf(outcomes: readonly Outcome[]): string {
-  const names = outcomes
-    .slice(0, maxNamed)
-    .map(({ name }) => name)
-    .join(', ');
-  return outcomes.length > maxNamed ? `${names} and ${outcomes.length - maxNamed} more` : names;
+  const names = outcomes.map(({ name }) => name);
+  return abridged(names, maxNamed);
 }

@@ -1,9 +1,9 @@
 /**
  * Compares a source group's offsets and configs with those of the group in this cluster.
  */
+import { abridged } from '@jackdaw/base';
 import { partitionKey, type MirrorStatus } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
-import { abridged } from './abridged.ts';
 import { localUnreadable, reportedProblem, waitRemedy, type Finding, type LocalGroup, type Unreadable } from './findings.ts';
 import type { SourceGroup } from './source-groups.ts';
 import { compareStreamsOffsets } from './streams-offsets.ts';

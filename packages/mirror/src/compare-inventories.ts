@@ -3,8 +3,8 @@
  *
  * The local topics must be read before the source. A copy's offsets then never exceed those of a healthy source.
  */
+import { abridged } from '@jackdaw/base';
 import { aclText, mirrorLag, quotaEntityText, type Acl, type MirrorSourceListing, type MirrorStatus } from '@jackdaw/client';
-import { abridged } from './abridged.ts';
 import { compareGroup } from './compare-groups.ts';
 import { compareTopic, copiedEnds, type Copy } from './compare-topics.ts';
 import {

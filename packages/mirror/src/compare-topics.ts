@@ -2,10 +2,9 @@
  * Compares a source topic with its copy: existence, partitions, offsets and effective configs. Findings about several partitions
  * of a topic are merged into one.
  */
-import { pushAll } from '@jackdaw/base';
+import { abridged, pushAll } from '@jackdaw/base';
 import { mirrorLag, problemOf, type MirrorStatus, type MirrorTopicStatus, type PromotedTopic } from '@jackdaw/client';
 import { ErrorCode, mirrorSourceTails, promotedFromKey } from '@jackdaw/protocol';
-import { abridged } from './abridged.ts';
 import { localUnreadable, reportedProblem, waitRemedy, type Finding, type LocalTopic, type Unreadable } from './findings.ts';
 import type { SourcePartition, SourceTopic } from './source-topics.ts';
 import { isClusterSpecific } from './topic-settings.ts';

@@ -5,9 +5,9 @@
  * partition's groups. The same happens to a partition whose leader changes between two brokers' responses. The topic's metadata
  * is therefore read before and after the listing.
  */
+import { abridged } from '@jackdaw/base';
 import { listGroups, type Cluster, type GroupFilter, type PartitionMetadata } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
-import { abridged } from './abridged.ts';
 import { isSelected, type Selection } from './names.ts';
 import { hasWildcard, literalNames } from './source-page.ts';
 

@@ -4,7 +4,6 @@
  *
  * The broker's half, which implements both interfaces, is `packages/broker/src/features/mirror`.
  */
-export { abridged } from './abridged.ts';
 export { enableAuthorizer, unenforcedAcls } from './acl-sync.ts';
 export { Copier, type CopierOptions } from './copier.ts';
 export { connectTo, definitionOf, sourceOptions, type MirrorDefinition } from './definition.ts';

@@ -1,7 +1,7 @@
 /**
  * Lists the source's groups that a mirror selects, with their offsets in the mirrored and promoted topics.
  */
-import { expectDefined, grouped } from '@jackdaw/base';
+import { abridged, expectDefined, grouped } from '@jackdaw/base';
 import {
   describeConfigs,
   fetchOffsets,
@@ -11,7 +11,6 @@ import {
   type Cluster,
 } from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse } from '@jackdaw/protocol';
-import { abridged } from './abridged.ts';
 import { listSelectedGroups } from './group-listing.ts';
 import { noApplication, SourceApplications } from './source-applications.ts';
 import { fillPage, hasWildcard, itemError, storedTopics, type InventoryContext, type InventoryPage } from './source-page.ts';

@@ -2,8 +2,8 @@
  * Checks that a Kafka Streams application's offsets here are those that belong to its copied state. A plain consumer may move
  * here before its topics do, but an application may not, because its changelogs would lack the records that it has processed.
  */
+import { abridged } from '@jackdaw/base';
 import { partitionKey, type MirrorStatus } from '@jackdaw/client';
-import { abridged } from './abridged.ts';
 import type { Finding, LocalGroup } from './findings.ts';
 import type { SourceGroup } from './source-groups.ts';
 

@@ -2,8 +2,8 @@
  * Finds the Kafka Streams applications of which a mirror copies only the offsets or only the state. Either one computes wrong
  * results here without an error. The mirror's status and its preview report them.
  */
+import { abridged } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';
-import { abridged } from './abridged.ts';
 import { internalTopicsByGroup, type GroupTypes } from './streams-topics.ts';
 
 /** An internal topic at the source. `localName` is null if the mirror does not copy it. */

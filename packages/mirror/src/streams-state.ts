@@ -1,8 +1,8 @@
 /**
  * The part of a verification that checks that each Kafka Streams application resumes with the state that belongs to its offsets.
  */
+import { abridged } from '@jackdaw/base';
 import type { MirrorStatus } from '@jackdaw/client';
-import { abridged } from './abridged.ts';
 import type { Finding } from './findings.ts';
 import type { SourceGroup } from './source-groups.ts';
 import { isRenamed, lostStateMessage, lostTopics, type StreamsTopic } from './streams-problems.ts';

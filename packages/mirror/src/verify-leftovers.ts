@@ -2,9 +2,9 @@
  * Warns about what a mirror may have copied or promoted earlier, but can no longer account for. It does not copy the deletion of
  * a group's offsets, an ACL or a quota, and it forgets a promoted topic that is deleted here. Each can also be intended.
  */
+import { abridged } from '@jackdaw/base';
 import { aclText, describeConfigs, listGroups, partitionKey, quotaEntityText, type Acl, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
-import { abridged } from './abridged.ts';
 import { definitionOf, type MirrorDefinition } from './definition.ts';
 import { type Finding, type LocalInventory, type SourceInventory } from './findings.ts';
 import { isSelected } from './names.ts';

@@ -1,4 +1,5 @@
 /** Warns if a restored topic's retention will delete the restored records, which keep their timestamps. */
+import { abridged } from '@jackdaw/base';
 import { oldTimestampWarning, previewTopicConfigs, type Cluster, type NewTopic } from '@jackdaw/client';
 import type { Output } from '../output/output.ts';
 
@@ -47,6 +48,5 @@ export function warnOfDefaults(out: Output, topicsByDefault: ReadonlyMap<string,
 }
 
 function listOf(topics: ReadonlySet<string>): string {
-  const others = topics.size > maxNamedTopics ? ` and ${topics.size - maxNamedTopics} more` : '';
-  return `${[...topics].sort().slice(0, maxNamedTopics).join(', ')}${others}`;
+  return abridged([...topics].sort(), maxNamedTopics);
 }

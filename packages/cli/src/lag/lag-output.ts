@@ -1,4 +1,5 @@
 /** Formats a group's time lag, trend and warnings for `group list` and `group describe`. */
+import { abridged } from '@jackdaw/base';
 import type { GroupLag, LagStatus, LagWarning } from '@jackdaw/client';
 import { formatDuration } from '../input/quantities.ts';
 import type { Output } from '../output/output.ts';
@@ -60,8 +61,7 @@ const maxNamedPartitions = 5;
 export function reportWarnings(out: Output, lag: GroupLag): void {
   for (const warning of lag.warnings) {
     const names = lag.partitions.filter((one) => one.warnings.includes(warning)).map((one) => `${one.topic}-${one.partition}`);
-    const more = names.length > maxNamedPartitions ? ` and ${names.length - maxNamedPartitions} more` : '';
-    out.warn(warningText(warning, lag.groupId, `${names.slice(0, maxNamedPartitions).join(', ')}${more}`, lag));
+    out.warn(warningText(warning, lag.groupId, abridged(names, maxNamedPartitions), lag));
   }
 }
 

@@ -2,16 +2,9 @@
  * The verifications before and after a promotion.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { abridged } from '@jackdaw/base';
 import type { Cluster, MirrorStatus } from '@jackdaw/client';
-import {
-  abridged,
-  isBlocking,
-  lastKnownLag,
-  mirrorStatus,
-  promotionObstacles,
-  promotionRemarks,
-  type Finding,
-} from '@jackdaw/mirror';
+import { isBlocking, lastKnownLag, mirrorStatus, promotionObstacles, promotionRemarks, type Finding } from '@jackdaw/mirror';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes } from '../failure.ts';
 import { confirm } from '../input/confirm.ts';

@@ -2,8 +2,9 @@
  * Waits for the brokers to complete a promotion, and cancels one that makes no progress.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { abridged } from '@jackdaw/base';
 import { alterMirrorTopics, mirrorLag, promotionObstacle, type MirrorStatus } from '@jackdaw/client';
-import { abridged, mirrorStatus, sourceIdleMs } from '@jackdaw/mirror';
+import { mirrorStatus, sourceIdleMs } from '@jackdaw/mirror';
 import { CommandError, exitCodes } from '../failure.ts';
 import { formatDuration } from '../input/quantities.ts';
 import { shellQuote } from '../invocation.ts';

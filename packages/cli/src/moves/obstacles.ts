@@ -4,6 +4,7 @@
  * A reassignment completes when its new replicas and enough of the others are in sync. It waits indefinitely for a broker that
  * is down or catching up, and slows down to give producers priority.
  */
+import { abridged } from '@jackdaw/base';
 import { partitionKey, type OngoingReassignment, type PartitionMetadata, type TopicMetadata } from '@jackdaw/client';
 import { formatBytes } from '../input/quantities.ts';
 import type { Paint } from '../output/style.ts';
@@ -40,8 +41,7 @@ export function obstaclesToMoves({ ongoing, topics, isDown }: MovesSeen): Obstac
 }
 
 export function namesText(names: readonly string[]): string {
-  const more = names.length - maxNames;
-  return more <= 0 ? names.join(', ') : `${names.slice(0, maxNames).join(', ')} and ${more} more`;
+  return abridged(names, maxNames);
 }
 
 interface Found {

@@ -2,7 +2,7 @@
  * Changes the offsets of a consumer group while it runs, with Jackdaw's ResetLiveOffsets. The coordinator evicts the members that
  * own the partitions, and they continue at the new offsets once they have rejoined.
  */
-import { errorMessageOf } from '@jackdaw/base';
+import { abridged, errorMessageOf } from '@jackdaw/base';
 import { apis, ErrorCode, liveResetOffsets, type LiveResetRejection, type ResetLiveOffsetsResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
@@ -328,6 +328,5 @@ function memberText({ clientId, host }: MemberIdentity): string {
 }
 
 function listed(names: readonly string[]): string {
-  const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '';
-  return `${names.slice(0, maxNamed).join(', ')}${more}`;
+  return abridged(names, maxNamed);
 }

@@ -2,7 +2,7 @@
  * Admin functions for mirrors, which copy topics from another cluster. A mirror's settings are the configs of a
  * Jackdaw-specific resource type.
  */
-import { grouped } from '@jackdaw/base';
+import { abridged, grouped } from '@jackdaw/base';
 import { apis, ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
@@ -120,7 +120,7 @@ async function deniedAmong(cluster: Cluster, names: readonly string[]): Promise<
 
 function expectNoneDenied(names: readonly string[]): void {
   if (names.length === 0) return;
-  const shown = names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '');
+  const shown = abridged(names);
   throw new KafkaError(denied, `DESCRIBE and DESCRIBE_CONFIGS are required on every mirrored topic, but are missing on ${shown}`);
 }
 

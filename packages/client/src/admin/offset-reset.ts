@@ -2,6 +2,7 @@
  * Plans and applies a reset of a group's offsets. The target is resolved to an offset in each partition, and clamped to the
  * log's range.
  */
+import { abridged } from '@jackdaw/base';
 import { queueNames } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { maxAssignmentElements } from '../group-protocol.ts';
@@ -101,10 +102,10 @@ const maxNamedMembers = 3;
 export function expectInactive(group: GroupActivity): void {
   if (isInactive(group)) return;
   const { groupId, state, members } = group;
-  const names = members.slice(0, maxNamedMembers).map(({ clientId, host }) => `${JSON.stringify(clientId)} at ${host}`);
-  const more = members.length > names.length ? ` and ${members.length - names.length} more` : '';
+  const names = members.map(({ clientId, host }) => `${JSON.stringify(clientId)} at ${host}`);
+  const listed = abridged(names, maxNamedMembers);
   const rule = `Assignments can only be reset if the group '${groupId}' is inactive, but the current state is ${state}.`;
-  throw new OffsetChangeError('NON_EMPTY_GROUP', names.length === 0 ? rule : `${rule} Members: ${names.join(', ')}${more}.`);
+  throw new OffsetChangeError('NON_EMPTY_GROUP', names.length === 0 ? rule : `${rule} Members: ${listed}.`);
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Turns the damage that nodes have found on their disks in the last hour into warnings. */
+import { abridged } from '@jackdaw/base';
 import { utcTime, type HealthFinding } from './finding.ts';
 import type { NodeReport } from './survey.ts';
 
@@ -27,5 +28,5 @@ export function damageFindings(reports: readonly NodeReport[]): HealthFinding[] 
 /** A report leaves out the partitions of topics that the user may not describe. */
 function listOf(names: readonly string[], count: number): string {
   if (names.length === 0) return count === 1 ? '1 partition' : `${count} partitions`;
-  return `${names.join(', ')}${count > names.length ? ` and ${count - names.length} more` : ''}`;
+  return abridged(names, names.length, { total: count });
 }

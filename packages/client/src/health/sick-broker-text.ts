@@ -1,4 +1,5 @@
 /** Describes a sick broker and its remedy, in clauses that the tools combine. */
+import { abridged } from '@jackdaw/base';
 import type { SickBroker } from '../admin/sick-brokers.ts';
 import { partitionsHave, utcTime } from './finding.ts';
 
@@ -17,8 +18,7 @@ export function sickBrokerText(sick: SickBroker): string {
 /** Describes the partitions that cannot spare the broker, or returns null if there are none. */
 export function keptPartitionsText({ keptPartitionCount: count = 0, keptPartitions: names = [] }: SickBroker): string | null {
   if (count === 0) return null;
-  const more = count > names.length ? ` and ${count - names.length} more` : '';
-  const list = names.length === 0 ? '' : `: ${names.join(', ')}${more}`;
+  const list = names.length === 0 ? '' : `: ${abridged(names, names.length, { total: count })}`;
   return `${partitionsHave(count)} too few other in-sync replicas, racks or machines to stop waiting for it${list}`;
 }
 

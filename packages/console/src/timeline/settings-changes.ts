@@ -1,6 +1,7 @@
 /**
  * Describes changes to configs, ACLs, users and quotas for the timeline. The metadata does not record who made them.
  */
+import { abridged } from '@jackdaw/base';
 import type { ClusterState } from '@jackdaw/http';
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
 import type { AclState, ClusterChange } from '../host.ts';
@@ -96,6 +97,5 @@ function shown(value: string): string {
 }
 
 function listed(texts: readonly string[]): string {
-  const more = texts.length - maxListed;
-  return more > 1 ? `${texts.slice(0, maxListed).join(', ')}, and ${more} more` : texts.join(', ');
+  return texts.length > maxListed + 1 ? abridged(texts, maxListed, { hasSerialComma: true }) : texts.join(', ');
 }

@@ -6,7 +6,7 @@
  * Co-partitioned topics must then agree. A subtopology has a task for each partition of its largest input, and its changelog
  * topics have a partition for each task.
  */
-import { maxOf } from '@jackdaw/base';
+import { abridged, maxOf } from '@jackdaw/base';
 import { StreamsStatus } from '@jackdaw/protocol';
 import type { TopicResolver } from '../types.ts';
 import { inputsOf, type InternalTopic, type Subtopology, type Topology } from './topology.ts';
@@ -77,9 +77,7 @@ export function configureTopology(topology: Topology, topics: TopicResolver): Co
 
 /** Lists the first few names, and counts the others. */
 export function summarizeNames(names: Iterable<string>): string {
-  const sorted = [...new Set(names)].sort();
-  const listed = sorted.slice(0, maxListedNames).join(', ');
-  return sorted.length > maxListedNames ? `${listed} and ${sorted.length - maxListedNames} more` : listed;
+  return abridged([...new Set(names)].sort(), maxListedNames);
 }
 
 class PartitionCounts {

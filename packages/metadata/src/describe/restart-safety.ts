@@ -7,7 +7,7 @@
  *
  * A `sick` broker may be removed from an ISR at any moment, so it does not count as a remaining replica.
  */
-import type { NodeId } from '@jackdaw/base';
+import { abridged, type NodeId } from '@jackdaw/base';
 
 export interface SyncedPartition {
   /** The number of replicas, excluding those being added by a reassignment. */
@@ -63,6 +63,5 @@ export const namedPartitions = 5;
 
 /** Formats the first few names, followed by a count of the rest. */
 export function someNames(names: readonly string[], count = names.length): string {
-  const more = count > namedPartitions ? ` and ${count - namedPartitions} more` : '';
-  return `${names.slice(0, namedPartitions).join(', ')}${more}`;
+  return abridged(names, namedPartitions, { total: count });
 }

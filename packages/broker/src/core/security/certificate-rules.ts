@@ -4,7 +4,7 @@
  * are reported before startup.
  */
 import type { X509Certificate } from 'node:crypto';
-import { minOf, type ValidationError } from '@jackdaw/base';
+import { abridged, minOf, type ValidationError } from '@jackdaw/base';
 import { issuerOf, subjectOf, type KeyEntry } from '@jackdaw/pki';
 import { isNamedFor } from '../../runtime/rpc/link-security.ts';
 import type { ListenerSettings } from './listener-settings.ts';
@@ -164,8 +164,8 @@ function trustWarnings(identity: TlsIdentity, nowMs: number): string[] {
   const none = trustProblem(identity, nowMs);
   if (none !== null) return [none];
   const problems = (identity.trusted ?? []).flatMap((anchor) => timeProblem([anchor], nowMs) ?? []);
-  const others = problems.length > 1 ? `, and ${problems.length - 1} more` : '';
-  return problems.slice(0, 1).map((problem) => `in the trust store, ${problem}${others}: certificates signed by it are rejected`);
+  if (problems.length === 0) return [];
+  return [`in the trust store, ${abridged(problems, 1, { hasSerialComma: true })}: certificates signed by it are rejected`];
 }
 
 function subjectOfEntry({ chain: [leaf] }: KeyEntry): string {

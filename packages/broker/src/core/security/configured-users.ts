@@ -7,7 +7,7 @@
  * level that supports it, each broker keeps authenticating the users in its own config.
  */
 import { Buffer } from 'node:buffer';
-import type { Timers } from '@jackdaw/base';
+import { abridged, type Timers } from '@jackdaw/base';
 import { minScramIterations, saltedPassword, scramKeys } from '@jackdaw/client/security';
 import { jackdawLevel, jackdawLevels, canImportUsers, scramMechanisms, type MetadataImage } from '@jackdaw/metadata';
 import { layeredCredentials, type CredentialStore, type ScramCredential, type ScramMechanism } from './credentials.ts';
@@ -197,8 +197,7 @@ export class ConfiguredUsers {
 
   #namesOf(): string {
     const names = [...new Set(Array.from(this.#users.values(), ({ name }) => name))];
-    const more = names.length > maxNames ? ` and ${names.length - maxNames} more` : '';
-    return `${names.slice(0, maxNames).join(', ')}${more}`;
+    return abridged(names, maxNames);
   }
 }
 

@@ -7,7 +7,7 @@
  */
 
 import type { ConfigProviders } from '@jackdaw/client/security';
-import { misspellings, nearestName } from '@jackdaw/base';
+import { abridged, misspellings, nearestName } from '@jackdaw/base';
 import {
   brokerConfigKeys,
   isOpenBrokerKey,
@@ -59,10 +59,7 @@ export class Settings {
 
   get warnings(): string[] {
     if (this.#ignored.length === 0) return this.#warnings;
-    const shown = this.#ignored.slice(0, maxListedNames);
-    const more = this.#ignored.length - shown.length;
-    const rest = more === 0 ? '' : ` and ${more} more`;
-    return [...this.#warnings, `ignoring unknown settings: ${shown.join(', ')}${rest}`];
+    return [...this.#warnings, `ignoring unknown settings: ${abridged(this.#ignored, maxListedNames)}`];
   }
 
   /** Adds a setting, or records its error. Returns false if the name is not a broker config. */

@@ -8,6 +8,7 @@
  * Stuck schedules and the problems of mirrors and backups are reported but do not make the cluster unhealthy, so that no client's
  * record, other cluster or object store can stop a rolling restart.
  */
+import { abridged } from '@jackdaw/base';
 import {
   acceptedRisksKey,
   describeBackup,
@@ -346,10 +347,8 @@ function verdictOf({ healthy, findings }: Health): readonly [text: string, tone:
 
 function toSheet(health: Health): Sheet {
   const headlines = health.findings.filter(({ kind }) => findingLabels[kind] !== null);
-  const list = (names: readonly (string | number)[]): string => {
-    const more = names.length > shownPartitions ? ` and ${names.length - shownPartitions} more` : '';
-    return names.length === 0 ? 'none' : `${names.length}: ${names.slice(0, shownPartitions).join(', ')}${more}`;
-  };
+  const list = (names: readonly (string | number)[]): string =>
+    names.length === 0 ? 'none' : `${names.length}: ${abridged(names.map(String), shownPartitions)}`;
   return {
     data: health,
     name: health.healthy ? 'healthy' : 'unhealthy',

@@ -2,6 +2,7 @@
  * `jackdaw group describe`: shows a group's offsets and lag per partition, its members or its state, or a streams group's tasks
  * or topology.
  */
+import { abridged } from '@jackdaw/base';
 import {
   describeProcessors,
   listGroups,
@@ -226,8 +227,7 @@ function reportUncommitted({ out }: Context, { group, rows, coverage }: GroupVie
     .filter(({ currentOffset, lag }) => currentOffset === null && lag !== 0)
     .map(({ topic, partition }) => `${topic}-${partition}`);
   if (names.length === 0) return;
-  const more = names.length > maxNamedPartitions ? `, and ${names.length - maxNamedPartitions} more` : '';
-  const named = `${names.slice(0, maxNamedPartitions).join(', ')}${more}`;
+  const named = abridged(names, maxNamedPartitions, { hasSerialComma: true });
   out.note(
     `${group.groupId} has no committed offset for ${named}, so all ${names.length === 1 ? 'its' : 'their'} records ` +
       'count as lag',

@@ -1,8 +1,8 @@
 /**
  * `jackdaw mirror create`: starts copying topics from a running Kafka cluster, preserving offsets.
  */
+import { abridged } from '@jackdaw/base';
 import { alterConfigs, listMirrors, type ConfigChange } from '@jackdaw/client';
-import { abridged } from '@jackdaw/mirror';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { flag, namesFrom, repeated, text } from '../../input/options.ts';

@@ -2,8 +2,9 @@
  * `jackdaw mirror delete`: deletes a mirror. It fails if the mirror still copies any topics, because they would stay read-only
  * forever. Unless it is forced, it also fails if the source has something that would be left behind.
  */
+import { abridged } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';
-import { abridged, mirrorStatus, type Finding, type FindingCode } from '@jackdaw/mirror';
+import { mirrorStatus, type Finding, type FindingCode } from '@jackdaw/mirror';
 import { defineCommand, type Context } from '../../command.ts';
 import { CommandError } from '../../failure.ts';
 import { flag } from '../../input/options.ts';

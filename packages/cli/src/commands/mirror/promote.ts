@@ -2,8 +2,9 @@
  * `jackdaw mirror promote`: stops mirroring topics and makes them writable. It verifies them first, and waits until the source is
  * idle and everything is copied, unless `--now` accepts losing the remainder.
  */
+import { abridged } from '@jackdaw/base';
 import { alterMirrorTopics, type MirrorStatus } from '@jackdaw/client';
-import { abridged, mirrorStatus, stateDirectoryWarnings } from '@jackdaw/mirror';
+import { mirrorStatus, stateDirectoryWarnings } from '@jackdaw/mirror';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError, type ExitCode } from '../../failure.ts';
 import { flag } from '../../input/options.ts';

@@ -3,9 +3,10 @@
  * mirror can do so, because a copy may be all that is left of a topic.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { abridged } from '@jackdaw/base';
 import { deleteTopics, describeMirrorSource, UnsupportedError, type Cluster, type MirrorStatus } from '@jackdaw/client';
 import { mirrorConfigKeys } from '@jackdaw/metadata';
-import { abridged, definitionOf, isSelected, mirrorStatus, type MirrorDefinition } from '@jackdaw/mirror';
+import { definitionOf, isSelected, mirrorStatus, type MirrorDefinition } from '@jackdaw/mirror';
 import { ErrorCode } from '@jackdaw/protocol';
 import { defineCommand } from '../../command.ts';
 import { CommandError } from '../../failure.ts';

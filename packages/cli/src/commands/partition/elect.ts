@@ -1,6 +1,7 @@
 /**
  * `jackdaw partition elect`: moves leaderships back to the preferred replicas, or gives offline partitions an out-of-sync leader.
  */
+import { abridged } from '@jackdaw/base';
 import { electLeaders, listTopics, partitionKey, type Outcome, type TopicPartition } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
@@ -40,11 +41,11 @@ async function electUncleanly(context: Context, selected: readonly TopicPartitio
       .map(({ partition }) => ({ topic, partition })),
   );
   if (offline.length === 0) return [];
-  const names = offline.slice(0, maxNamedPartitions).map(({ topic, partition }) => `${topic}-${partition}`);
-  const others = offline.length > names.length ? ` and ${offline.length - names.length} more partitions` : '';
+  const names = offline.map(({ topic, partition }) => `${topic}-${partition}`);
+  const named = abridged(names, maxNamedPartitions) + (names.length > maxNamedPartitions ? ' partitions' : '');
   await confirm(context, {
     warning:
-      `An unclean election of ${names.join(', ')}${others} on ${describeTarget(context, cluster)} ` +
+      `An unclean election of ${named} on ${describeTarget(context, cluster)} ` +
       'permanently loses the records that the new leaders lack. Starting the brokers that are down would keep them',
     answer: 'yes',
     withoutTerminal: 'refuse',
