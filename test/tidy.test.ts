@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import * as graph from './tidy/graph.ts';
+import { indirectClientImports } from './tidy/indirect-imports.ts';
 import { forbiddenPartEdges, partTableFaults } from './tidy/parts.ts';
 import * as rules from './tidy/rules.ts';
 import { root, sourceFiles, textFiles, type Violation } from './tidy/source-tree.ts';
@@ -60,6 +61,10 @@ test('only error classes use inheritance', () => expectNone(parsedFiles.flatMap(
 test('relative imports end in .ts', () => expectNone(parsedFiles.flatMap(rules.importEndings)));
 
 test('packages import only their allowed dependencies', () => expectNone(parsedFiles.flatMap(graph.forbiddenEdges)));
+
+test("the broker's runtime and core do not load the Kafka client through other files", () => {
+  expectNone(indirectClientImports(parsedFiles, textFiles));
+});
 
 test('imports between the parts of a package follow its layering', () => {
   const partRules = { edges: partEdges, exceptions: partExceptions };

@@ -37,6 +37,8 @@ export interface ParsedFile extends SourceFile {
 export interface Import {
   readonly specifier: string;
   readonly line: number;
+  /** True for `import type` and `export type`, which load no code. */
+  readonly isTypeOnly: boolean;
 }
 
 /** The root of the in-memory file system that the compiler sees. */
@@ -84,7 +86,11 @@ function collectSyntax(file: SourceFile, tree: Tree): ParsedFile {
     node.forEachChild(visit);
   };
   visit(tree);
-  const imports = tree.imports.filter(isStringLiteral).map((node) => ({ specifier: node.text, line: lineOf(node) }));
+  const imports = tree.imports.filter(isStringLiteral).map((node) => ({
+    specifier: node.text,
+    line: lineOf(node),
+    isTypeOnly: /^(import|export) type\b/.test(node.parent.getText(tree)),
+  }));
   return { ...file, imports, strings, baseClasses, newDateLines, literalSpreadLines };
 }
 

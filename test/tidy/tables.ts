@@ -38,7 +38,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['pki', []],
   ['harness', []],
   ['client', ['metadata', 'pki', 'proxy', 'protocol', 'base']],
-  ['http', ['client', 'base']],
+  ['http', ['client', 'protocol', 'base']],
   ['mirror', ['client', 'protocol', 'base']],
   ['registry', ['http', 'schemas', 'base']],
   ['gateway', ['queue', 'http', 'client', 'schemas', 'protocol', 'base']],
@@ -212,6 +212,10 @@ export const clientEntryPoints: ReadonlyMap<string, readonly string[]> = new Map
   ['packages/broker/src/runtime/', ['@jackdaw/client/security', '@jackdaw/client/platform']],
   ['packages/broker/src/core/', ['@jackdaw/client/security', '@jackdaw/client/openid']],
 ]);
+
+/** Matches the files of `client` that those folders may load, directly or through any other file. */
+export const sharedClientFilePattern =
+  /^packages\/client\/src\/(security\/.+|system-client-platform|real-time|send-progress)\.ts$/;
 
 /** For each package, the sibling packages that only its tests may import. */
 export const testOnlyEdges: ReadonlyMap<string, readonly string[]> = new Map([

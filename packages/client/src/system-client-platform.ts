@@ -1,6 +1,6 @@
 /**
  * The client's real platform: Node.js timers and clocks, `Math.random`, and TCP and TLS sockets. This file is also the entry
- * point `@jackdaw/client/platform`.
+ * point `@jackdaw/client/platform`, for the socket code that the broker and its HTTP applications use.
  *
  * It contains no logic, so the simulator tests the same client code that runs in production. Its timers keep the process alive
  * while a call is pending.
@@ -13,6 +13,7 @@ import type { Address, ClientPlatform, ConnectOptions } from './platform.ts';
 import { realTime } from './real-time.ts';
 
 export type { ClientPlatform };
+export { SendProgress } from './send-progress.ts';
 
 export const systemClientPlatform: ClientPlatform = {
   clock: { monotonicMs: realTime.monotonicMs, wallMs: realTime.wallMs },

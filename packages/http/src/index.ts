@@ -24,11 +24,10 @@ export {
 } from './fields.ts';
 export { expectOwnHost, expectOwnPage, isPrivateName, type NamedApplication, type OwnNames } from './guards.ts';
 export { readJson, writeJson, writeJsonText } from './json.ts';
-export { batchPrefixOf, isBatchPrefix, largeBatchBusy, LargeBatches, maxDirectBatchBytes } from './large-batches.ts';
+export { largeBatchBusy, LargeBatches } from './large-batches.ts';
 export { expectListLength, pageOf, type Columns } from './listing.ts';
 export { ApiError, badRequest, methodNotAllowed, notFound, problemOf, setErrorHeaders, unavailable } from './problem.ts';
 export { onClosed, ownerOf, RequestScopes, type Exchange, type RequestScope } from './request-scope.ts';
 export { decodedPart, findRoute, parametersIn, type Method, type RoutePattern } from './router.ts';
 export { principalKey, UserClients, type ClientsHost, type HttpUser } from './user-clients.ts';
 export { UserProducers } from './user-producers.ts';
-export { SendProgress } from './send-progress.ts';

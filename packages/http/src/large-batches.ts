@@ -7,26 +7,11 @@
  */
 import { limitTable, type Timers } from '@jackdaw/base';
 import { fetchBatches, type Cluster, type FetchedBytes, type FetchedRange } from '@jackdaw/client';
+import { batchSizeInBytes, isBatchPrefix, maxDirectBatchBytes } from '@jackdaw/protocol';
 import { unavailable } from './problem.ts';
 
-export const maxDirectBatchBytes = 2 * 1024 * 1024;
-/** A batch's base offset and length. */
-const prefixBytes = 12;
-const lengthPosition = 8;
 const maxTurnWaitMs = limitTable.httpWaitTime.value;
 export const largeBatchBusy = 'LARGE_BATCH_BUSY';
-
-/** Builds the offset and length prefix that a leader sends instead of a large batch. */
-export function batchPrefixOf(offset: number, sizeBytes: number): Uint8Array {
-  const prefix = Buffer.alloc(prefixBytes);
-  prefix.writeBigInt64BE(BigInt(offset));
-  prefix.writeInt32BE(sizeBytes - prefixBytes, lengthPosition);
-  return prefix;
-}
-
-export function isBatchPrefix(bytes: Uint8Array): boolean {
-  return bytes.length === prefixBytes;
-}
 
 /** The broker's memory budget. A batch counts against this budget while the batch is being read. */
 export interface BatchMemory {
@@ -59,7 +44,7 @@ export class LargeBatches {
    */
   async read<T>(fetched: FetchedBytes, reader: LargeBatchReader, use: (range: FetchedRange) => Promise<T>): Promise<T> {
     const { topic, partition, fromOffset: offset, bytes, aborted } = fetched;
-    const maxBytes = prefixBytes + new DataView(bytes.buffer, bytes.byteOffset).getInt32(lengthPosition);
+    const maxBytes = batchSizeInBytes(bytes, 0);
     if (this.#isBusy) await this.#turn(reader.owner);
     this.#isBusy = true;
     let countedBytes = 0;

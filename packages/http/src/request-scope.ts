@@ -21,8 +21,8 @@ import {
   type Timers,
 } from '@jackdaw/base';
 import { ResponseDiscardedError } from '@jackdaw/client';
+import { SendProgress } from '@jackdaw/client/platform';
 import { ApiError, unavailable } from './problem.ts';
-import { SendProgress } from './send-progress.ts';
 import type { HttpUser } from './user-clients.ts';
 
 export interface Exchange {

@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SendProgress } from '@jackdaw/client/platform';
 import { RequestScopes } from '../src/request-scope.ts';
-import { SendProgress } from '../src/send-progress.ts';
 import { limitsWith, scheduler, userNamed } from './scopes.ts';
 
 /** More data than the kernel can buffer for one connection. */

@@ -13,7 +13,7 @@ import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect as connectTls, createSecureContext, createServer as createTlsServer, type TLSSocket } from 'node:tls';
-import { SendProgress } from '@jackdaw/http';
+import { SendProgress } from '@jackdaw/client/platform';
 import { issueCertificate } from '@jackdaw/pki';
 import { paceReads } from '../../src/core/net/http-read-pacing.ts';
 import { sendCertificateAlert } from '../../src/core/security/tls-alert.ts';

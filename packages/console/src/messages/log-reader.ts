@@ -5,7 +5,8 @@
  * users search, and an abandoned search stops after its current step.
  */
 import { fetchBatches, listOffsets, schemaKeyOf, type Cluster, type FetchedRange } from '@jackdaw/client';
-import { ApiError, isBatchPrefix } from '@jackdaw/http';
+import { ApiError } from '@jackdaw/http';
+import { isBatchPrefix } from '@jackdaw/protocol';
 import type { ConsoleHost } from '../host.ts';
 import type { OffsetRange } from './positions.ts';
 import type { RegisteredSchema, SchemaName } from './scan-schemas.ts';

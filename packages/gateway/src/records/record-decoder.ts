@@ -13,8 +13,7 @@ import {
   type FetchedRecords,
   type RecordContents,
 } from '@jackdaw/client';
-import { isBatchPrefix, maxDirectBatchBytes } from '@jackdaw/http';
-import { DecompressedTooLargeError, uncompressedRecords } from '@jackdaw/protocol';
+import { DecompressedTooLargeError, isBatchPrefix, maxDirectBatchBytes, uncompressedRecords } from '@jackdaw/protocol';
 import type { GatewayHost } from '../host.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';

@@ -2,8 +2,8 @@
  * Limits the size of a fetch's first batch for the console and the HTTP gateway. They fetch large batches one at a time, so they
  * first ask only for such a batch's size (`LargeBatches`).
  */
-import { maxDirectBatchBytes } from '@jackdaw/http';
 import { linkListenerName } from '@jackdaw/metadata';
+import { maxDirectBatchBytes } from '@jackdaw/protocol';
 import type { Connection } from '../net/connection.ts';
 
 /**

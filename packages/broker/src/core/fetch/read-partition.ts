@@ -10,9 +10,8 @@
  * until the records have been downloaded, and is never OFFSET_OUT_OF_RANGE because the store is unavailable (H4, H5).
  */
 import { sometimes } from '@jackdaw/base';
-import { batchPrefixOf } from '@jackdaw/http';
 import type { AbortedOffsets, ReadOptions, ReadResult } from '@jackdaw/log';
-import { ErrorCode, isError } from '@jackdaw/protocol';
+import { batchPrefixOf, ErrorCode, isError } from '@jackdaw/protocol';
 import type { ReadingBroker } from './reading-broker.ts';
 import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { findTopic } from '../replica/topic-lookup.ts';

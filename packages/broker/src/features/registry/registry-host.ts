@@ -3,6 +3,7 @@
  * MB of memory.
  */
 import type { EventLoop, Limits, NodeId, Offset, Timers } from '@jackdaw/base';
+import { unavailable } from '@jackdaw/http';
 import { configResourceTypes, jackdawLevel, jackdawLevels, schemaContextOf, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, errorName, isError, toErrorCode, type Codecs, type ReadSchemaLogResponseDraft } from '@jackdaw/protocol';
 import {
@@ -83,6 +84,7 @@ class BrokerRegistryHost implements RegistryHost {
           `Processing the schema timed out. ${this.limits.explain('schemaWorkTime', this.limits.valueOf('schemaWorkTime'))}`,
         ),
       failed: ({ message }) => new RegistryError(errorCodes.store, `Failed to process the schema: ${message}`),
+      busy: unavailable,
       stopping: () => new RegistryError(errorCodes.store, 'The broker is stopping'),
     });
     options.onClose(() => this.#thread.close());

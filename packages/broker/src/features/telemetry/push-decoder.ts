@@ -29,6 +29,7 @@ export class PushDecoder {
       timeoutMs: pushDecodeTimeoutMs,
       restMs: ({ spentMs }) => restFactor * spentMs,
       tooLong: () => new Error(`decoding took more than ${pushDecodeTimeoutMs} ms`),
+      busy: (message) => new Error(message),
       failed: (error) => error,
       stopping: () => new Error('the broker is stopping'),
     });

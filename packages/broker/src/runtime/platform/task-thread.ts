@@ -8,7 +8,6 @@
  */
 import { Worker } from 'node:worker_threads';
 import type { Clock, Timer, Timers } from '@jackdaw/base';
-import { unavailable } from '@jackdaw/http';
 import { outOfMemoryCode, TaskProcess } from './task-process.ts';
 
 export interface TaskThreadOptions<Task, Result> {
@@ -29,6 +28,8 @@ export interface TaskThreadOptions<Task, Result> {
   /** How long the thread sleeps after a result, to leave CPU time for other work. */
   readonly restMs?: (result: Result) => number;
   readonly tooLong: (task: Task) => Error;
+  /** Builds the error for a task that has waited too long for its turn. */
+  readonly busy: (message: string) => Error;
   readonly failed: (error: Error) => Error;
   readonly stopping: () => Error;
 }
@@ -49,6 +50,7 @@ interface Account<Task, Result> {
 
 const defaultIdleMs = 30_000;
 const maxQueueMs = 30_000;
+const busyMessage = `the request waited more than ${maxQueueMs / 1_000} s for a worker thread; retry, or send fewer at a time`;
 /**
  * Node can stop a worker that reaches this limit gradually. A single allocation that exceeds it by more than 16 MiB ends the
  * whole process, so tasks that are not isolated must limit the size of each string and array that they build.
@@ -136,7 +138,8 @@ export class TaskThread<Task, Result> {
     let next: Account<Task, Result> | null = null;
     for (const [owner, account] of this.#accounts) {
       const { jobs, usedMs } = account;
-      while (jobs[0] !== undefined && nowMs - jobs[0].queuedMs > maxQueueMs) jobs.shift()?.reject(queueTimeout());
+      while (jobs[0] !== undefined && nowMs - jobs[0].queuedMs > maxQueueMs)
+        jobs.shift()?.reject(this.#options.busy(busyMessage));
       if (jobs.length === 0 && usedMs <= this.#virtualMs) this.#accounts.delete(owner);
       if (jobs.length > 0 && (next === null || usedMs < next.usedMs)) next = account;
     }
@@ -230,8 +233,4 @@ export class TaskThread<Task, Result> {
     this.#worker = null;
     this.#isWorkerUsed = false;
   }
-}
-
-function queueTimeout(): Error {
-  return unavailable(`the request waited more than ${maxQueueMs / 1_000} s for a worker thread; retry, or send fewer at a time`);
 }

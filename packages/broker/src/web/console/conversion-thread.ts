@@ -23,6 +23,7 @@ export function newConversionThread(clock: Clock, timers: Timers, limits: Limits
     pack: (task) => ({ message: { ...task, bytes: new Uint8Array(task.bytes) }, transfer: [] }),
     tooLong: ({ schema: { id } }) => failure(`converting data with schema ${id} timed out after ${timeout()}`),
     failed: ({ message }) => failure(`this data cannot be converted: ${message}`),
+    busy: unavailable,
     stopping: () => unavailable('the broker is stopping'),
   });
 }

@@ -7,7 +7,7 @@
  */
 import { scaledToMemory, type Clock, type Timers } from '@jackdaw/base';
 import type { ScannedPart, ScanRequest } from '@jackdaw/console';
-import { ApiError } from '@jackdaw/http';
+import { ApiError, unavailable } from '@jackdaw/http';
 import { TaskThread } from '../../runtime/platform/task-thread.ts';
 import type { ScanMessage, ScanResult } from './scan-thread-main.ts';
 
@@ -40,6 +40,7 @@ export class ScanThread {
       restMs: ({ busyMs }) => busyMs * restFactor,
       tooLong: (request) => tooLong(request, timeoutMs),
       failed: ({ message }) => new ApiError(500, 'UNKNOWN_SERVER_ERROR', `failed to scan the records: ${message}`),
+      busy: unavailable,
       stopping: () => new ApiError(503, 'BROKER_NOT_AVAILABLE', 'the broker is stopping'),
     });
   }
