@@ -72,5 +72,5 @@ function acknowledgeOne(
   for (const { firstOffset, lastOffset, type } of ranges) {
     acknowledgements.records[type] = (acknowledgements.records[type] ?? 0) + lastOffset - firstOffset + 1;
   }
-  return partition.acknowledge(session.memberId, ranges);
+  return partition.locks.acknowledge(session.memberId, ranges);
 }

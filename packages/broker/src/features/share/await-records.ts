@@ -24,7 +24,7 @@ export async function awaitRecords(
       const errorCode = opened !== null && isError(opened) ? opened : (source?.errorCode ?? ErrorCode.NONE);
       if (errorCode !== ErrorCode.NONE || source?.offer(session.memberId, connection.owner) === true) {
         results.push({ ...topicPartition, errorCode, records: [], acquired: [] });
-      } else watches.push({ source, errorCode, changes: source?.changes ?? 0 });
+      } else watches.push({ source, errorCode, changes: source?.fetches.changes ?? 0 });
     }
     const leftMs = deadlineMs - broker.clock.monotonicMs();
     if (results.length > 0 || leftMs <= 0) return { throttleTimeMs: 0, partitions: results };

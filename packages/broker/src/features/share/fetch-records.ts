@@ -220,7 +220,7 @@ export function openForFetch(
   const source = partitions.open(session.groupId, topicPartition, connection.owner);
   if (source === null || isError(source) || !keepsLocks) return source;
   // The error tells a member that has missed the leader change to check in.
-  return source.addHolder(session.memberId) ? source : ErrorCode.FENCED_LEADER_EPOCH;
+  return source.locks.addHolder(session.memberId) ? source : ErrorCode.FENCED_LEADER_EPOCH;
 }
 
 interface ReadLimits {
@@ -238,12 +238,12 @@ async function readOne(
   source: SharePartitionLeader,
   limits: ReadLimits,
 ): Promise<Read> {
-  const { changes } = source;
-  const keysOffset = source.nextUnreadKey(limits.owner);
+  const { changes } = source.fetches;
+  const keysOffset = source.keys.nextUnread(limits.owner);
   const keys =
     keysOffset === null
       ? null
-      : await source.readKeys(keysOffset, () => readLog(broker, source, keysOffset, { ...limits, leftRecords: maxKeysPerRead }));
+      : await source.keys.read(keysOffset, () => readLog(broker, source, keysOffset, { ...limits, leftRecords: maxKeysPerRead }));
   const errorCode = source.errorCode || (keys?.errorCode ?? ErrorCode.NONE);
   const fromOffset = source.nextOffset(limits.memberId, limits.owner);
   if (errorCode !== ErrorCode.NONE || fromOffset === null)

@@ -1,77 +1,40 @@
 /**
- * One share group's view of a partition that this broker leads. Connects the share partition state machine to the clock, the
- * persister and waiting fetches.
+ * One share group's view of a partition that this broker leads. It loads and unloads the share partition state machine, acquires
+ * records from it, and connects it to the clock and the persister. Its parts have the other jobs: `MemberLocks`, `OrderingKeys`,
+ * `WaitingFetches`, `DeadLetterQueue` and `JobControl`.
  *
  * It lives no longer than the leadership, and the next leader loads the same state from the persister. Acknowledgements are
  * persisted before they are confirmed to members, and writes from an older leader epoch are rejected.
  */
-import type { Clock, Offset, Timer, Timers } from '@jackdaw/base';
-import type { MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode, isError, type ShareLockResult } from '@jackdaw/protocol';
+import type { Offset, Timer } from '@jackdaw/base';
+import { ErrorCode, isError } from '@jackdaw/protocol';
 import {
-  LockHolders,
-  logBatches,
   SharePartition,
-  type Acknowledgement,
   type AcquiredRecords,
   type AcquireRequest,
-  type DeadLetters,
-  type LockRequest,
   type RecordAction,
-  type SharePartitionKey,
-  type SharePersister,
   type ShareSettings,
   type ShareWrite,
 } from '@jackdaw/share';
 import { runWhileLeader, type LeaderTask } from '../host/leader-tasks.ts';
-import type { PartitionRead } from '../../core/fetch/read-partition.ts';
-import type { TimestampSearches } from '../../core/fetch/timestamp-searches.ts';
 import type { LeaderPartition } from '../../core/replica/topic-lookup.ts';
 import type { Failure } from './dead-letter-content.ts';
-import { type DeadLetterContext, DeadLetterWriter } from './dead-letter-writer.ts';
+import { DeadLetterQueue } from './dead-letter-queue.ts';
+import { DeadLetterWriter } from './dead-letter-writer.ts';
 import { JobControl } from './job-control.ts';
-import { readKeys, type KeyReader } from './read-keys.ts';
-import type { ShareGroupConfig } from './share-group-config.ts';
-import type { CountStoredRanges, ShareStateCharges } from './share-state-charges.ts';
-import { sleep } from '../../runtime/time/sleep.ts';
-import { startOffsetOf } from './start-offset.ts';
+import { MemberLocks } from './member-locks.ts';
+import { OrderingKeys } from './ordering-keys.ts';
+import { fencedErrors, memberErrorOf, retriableErrors, retryBackoffMs } from './persister-errors.ts';
+import {
+  keyReaderOf,
+  readableEndOf,
+  type SharePartitionAccess,
+  type SharePartitionLeaderOptions,
+} from './share-partition-context.ts';
+import { loadShareState, storedRangeCounter } from './stored-share-state.ts';
+import { WaitingFetches } from './waiting-fetches.ts';
 import { WriteQueue } from './write-queue.ts';
 
-export interface SharePartitionLeaderOptions {
-  readonly key: SharePartitionKey;
-  readonly leaderPartition: LeaderPartition;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly image: () => MetadataImage;
-  readonly persister: SharePersister;
-  readonly charges: ShareStateCharges;
-  readonly searches: Pick<TimestampSearches, 'run'>;
-  readonly deadLetters: DeadLetterContext;
-  readonly config: () => ShareGroupConfig;
-  /** True if any member of the group has a session on this broker. */
-  readonly hasMembers: () => boolean;
-  readonly hasSession: (memberId: string) => boolean;
-  /** Called when this instance stops serving. The next fetch creates a new one. */
-  readonly onEnded: () => void;
-  readonly onWaitingFull: (groupId: string, partitionName: string) => void;
-}
-
-/** The errors that the persister returns when another leader has taken over. */
-const fencedErrors: ReadonlySet<number> = new Set([ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.FENCED_STATE_EPOCH]);
-/** Transient errors, for example while the share coordinator moves. Members get no error and simply fetch again. */
-const retriableErrors: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_COORDINATOR,
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-  // The group has just been created or deleted.
-  ErrorCode.GROUP_ID_NOT_FOUND,
-  ErrorCode.OFFSET_NOT_AVAILABLE,
-  ErrorCode.NETWORK_EXCEPTION,
-  ErrorCode.REQUEST_TIMED_OUT,
-]);
-
-/** The backoff after a failure. */
-const retryBackoffMs = 500;
 /**
  * The delay before progress is written as a checkpoint. While members are busy, their next acknowledgement persists the same
  * progress and makes the checkpoint unnecessary.
@@ -79,47 +42,35 @@ const retryBackoffMs = 500;
 const checkpointDelayMs = 1_000;
 /** Backoffs end by the wall clock, which can jump, so a partition with waiting records looks at it this often. */
 const clockCheckIntervalMs = 1_000;
-/** How long available records are reserved for the one waiting member that was told about them. */
-const offerMs = 10;
-/** How long a lock holder keeps its locks after its session has ended. A live one checks in every second, and renews them. */
-const reconnectMs = 3_000;
 
 export class SharePartitionLeader implements LeaderTask {
   readonly leaderPartition: LeaderPartition;
   /** Resolves when loading has succeeded or failed. */
   readonly loaded: Promise<void>;
+  readonly locks: MemberLocks;
+  readonly keys: OrderingKeys;
+  readonly fetches: WaitingFetches;
   readonly #options: SharePartitionLeaderOptions;
   readonly #chargeId: string;
   readonly #writes: WriteQueue;
-  readonly #deadLetters: DeadLetterWriter;
+  readonly #deadLetters: DeadLetterQueue;
   readonly #jobs: JobControl;
   readonly #detach: () => void;
-  readonly #waiting = new Set<() => void>();
   /** Null until the state has been loaded. */
   #state: SharePartition | null = null;
-  #holders = new LockHolders([], 0);
-  #isOrdered = false;
-  #isReadingKeys = false;
   /** The requests that wait for the load. They have no session, which would keep the partition loaded. */
   #waitingRequests = 0;
-  /** Set while an offer is open. */
-  #offerTimer: Timer | null = null;
   /** The error code with which this instance stopped, or NONE while it is active. */
   #endedWith: ErrorCode = ErrorCode.NONE;
   #timer: Timer | null = null;
   #timerDueMs = Infinity;
   #checkpointTimer: Timer | null = null;
-  /** Records waiting to be dead-lettered, in arrival order. */
-  readonly #unwritten: DeadLetters[] = [];
-  #isWritingDeadLetters = false;
   /** The average record size in the last read, used to size the next read. */
   recordBytes = 1_000;
-  /** Incremented whenever waiting fetches are woken. */
-  changes = 0;
   timedOutRecords = 0;
 
   constructor(options: SharePartitionLeaderOptions) {
-    const { key, leaderPartition, persister } = options;
+    const { key, leaderPartition, persister, timers } = options;
     this.leaderPartition = leaderPartition;
     this.#options = options;
     this.#chargeId = `${key.topicId}:${key.partition}:${key.groupId}`;
@@ -129,8 +80,22 @@ export class SharePartitionLeader implements LeaderTask {
       error: this.#state?.errorOf(offset),
       details: this.#state?.errorDetailsOf(offset),
     });
-    this.#deadLetters = new DeadLetterWriter({ ...options, ...options.deadLetters, isActive, failureOf });
-    this.#jobs = new JobControl({ ...options, reader: () => this.#reader() });
+    const access: SharePartitionAccess = {
+      state: () => this.state,
+      endedWith: () => this.#endedWith,
+      whenLoaded: (serve) => this.#whenLoaded(serve),
+      write: (write, onDone) => this.#write(write, onDone),
+      charge: () => this.#charge(),
+      setTimer: () => this.#setTimer(),
+      onChanged: () => this.#changed(),
+      maybeEnd: () => this.maybeEnd(),
+    };
+    const writer = new DeadLetterWriter({ ...options, ...options.deadLetters, isActive, failureOf });
+    this.#deadLetters = new DeadLetterQueue(access, writer, timers);
+    this.#jobs = new JobControl({ ...options, reader: () => keyReaderOf(options) });
+    this.fetches = new WaitingFetches(timers);
+    this.keys = new OrderingKeys(options, access);
+    this.locks = new MemberLocks(options, access, this.#jobs, this.fetches);
     this.#detach = runWhileLeader(leaderPartition, this);
     this.loaded = this.#load();
   }
@@ -145,15 +110,13 @@ export class SharePartitionLeader implements LeaderTask {
     return this.#endedWith === ErrorCode.NONE ? this.#state : null;
   }
 
-  /** The number of dead-letter records written by this instance, and the number still pending. */
-  get deadLetters(): { readonly written: number; readonly waiting: number } {
-    const waiting = this.#unwritten.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
-    return { written: this.#deadLetters.written, waiting };
+  get deadLetters(): DeadLetterQueue['counts'] {
+    return this.#deadLetters.counts;
   }
 
   /** Unloads the partition if the group has no members here and reloading it from the persister would lose nothing. */
   maybeEnd(): void {
-    const isDone = this.#writes.isIdle && !this.#isWritingDeadLetters && this.#waitingRequests === 0;
+    const isDone = this.#writes.isIdle && this.#deadLetters.isIdle && this.#waitingRequests === 0;
     const isIdle = isDone && this.state !== null && this.#nextDueMs(this.#options.clock.monotonicMs()) === Infinity;
     if (!isIdle || this.#options.hasMembers()) return;
     // Persist the remaining progress before unloading. `maybeEnd` runs again once the checkpoint has been written.
@@ -162,39 +125,28 @@ export class SharePartitionLeader implements LeaderTask {
   }
 
   async #load(): Promise<void> {
-    const { key, leaderPartition, persister, clock, config, searches } = this.#options;
-    const found = await persister.read(key, leaderPartition.leader.leaderEpoch).catch(() => ErrorCode.UNKNOWN_SERVER_ERROR);
-    if (isError(found)) return this.#fail(found);
-    const isNew = found.startOffset < 0;
-    const startOffset = isNew
-      ? await startOffsetOf(leaderPartition, config().autoOffsetReset, clock, searches)
-      : found.startOffset;
-    if (typeof startOffset !== 'number') return this.#fail(startOffset.errorCode);
-    if (isNew) {
-      // Persist the start offset now. Otherwise the next leader would start at its own log end and skip records.
-      const write = { ...found, startOffset, deliveryCompleteCount: 0 };
-      const errorCode = await this.#writes.write(write);
-      if (errorCode !== ErrorCode.NONE) return this.#fail(errorCode);
-    }
+    const { clock, config } = this.#options;
+    const stored = await loadShareState(this.#options, this.#writes);
+    if (isError(stored)) return this.#fail(stored);
     if (this.#endedWith !== ErrorCode.NONE) return undefined;
     const settings = (): ShareSettings => {
       const current = config();
       return { ...current, hasDeadLetters: current.deadLetterTopic !== null };
     };
-    this.#isOrdered = config().isOrdered;
+    this.keys.isOrdered = config().isOrdered;
     this.#jobs.configure();
-    this.#holders = new LockHolders(found.lockHolders ?? [], clock.monotonicMs());
+    this.locks.onLoaded(stored.lockHolders ?? []);
     this.#state = new SharePartition({
-      state: { ...found, startOffset },
+      state: stored,
       settings,
-      isOrdered: this.#isOrdered,
+      isOrdered: this.keys.isOrdered,
       nowMs: clock.monotonicMs(),
       wallOffsetMs: () => clock.wallMs() - clock.monotonicMs(),
       keepsOutcomes: () => this.#jobs.keepsOutcomes,
     });
     // Queue the pending dead-letter records before applying the log start offset, so that those whose originals retention has
     // deleted are still dead-lettered.
-    this.#sendDeadLetters();
+    this.#deadLetters.send();
     this.onLogStart();
     return undefined;
   }
@@ -203,7 +155,7 @@ export class SharePartitionLeader implements LeaderTask {
   nextOffset(memberId: string, owner: string): Offset | null {
     const { clock, charges } = this.#options;
     const { state } = this;
-    if (state === null || this.#holders.deadlineMs !== null || this.#holders.isBeingAdded(memberId)) return null;
+    if (state === null || !this.locks.mayAcquire(memberId)) return null;
     const nowMs = clock.monotonicMs();
     const isAllowed = this.allowance(nowMs) > 0;
     // The partition's turn may have ended without any event, and the fetch must be woken for the next one.
@@ -227,7 +179,7 @@ export class SharePartitionLeader implements LeaderTask {
     this.#charge(acquired.length > 0 ? owner : undefined);
     this.#setTimer();
     this.#scheduleCheckpoint();
-    if (acquired.length > 0) this.#endOffer();
+    if (acquired.length > 0) this.fetches.endOffer();
     return acquired;
   }
 
@@ -236,66 +188,18 @@ export class SharePartitionLeader implements LeaderTask {
    * one new record does not make every idle member fetch.
    */
   offer(memberId: string, owner: string): boolean {
-    if (this.#offerTimer !== null) return false;
+    if (this.fetches.hasOpenOffer) return false;
     const offset = this.nextOffset(memberId, owner) ?? Infinity;
-    if (offset >= this.#readableEnd() && this.nextUnreadKey(owner) === null) return false;
-    this.#offerTimer = this.#options.timers.setTimer(offerMs, () => this.#endOffer());
+    if (offset >= readableEndOf(this.#options) && this.keys.nextUnread(owner) === null) return false;
+    this.fetches.openOffer();
     return true;
-  }
-
-  #endOffer(): void {
-    if (this.#offerTimer === null) return;
-    this.#offerTimer.cancel();
-    this.#offerTimer = null;
-    this.#wake();
-  }
-
-  #readableEnd(): Offset {
-    const { bounds } = this.leaderPartition.replica;
-    const isCommittedOnly = this.#options.config().isolationLevel.toLowerCase() === 'read_committed';
-    return (isCommittedOnly ? bounds.lastStableOffsetFor(false) : bounds.highWatermarkFor(false)) ?? -1;
-  }
-
-  // Keys ------------------------------------------------------------------------------------------------------------
-
-  /** Returns the offset at which a fetch should call `readKeys`, or null. */
-  nextUnreadKey(owner: string): Offset | null {
-    const { state } = this;
-    if (!this.#isOrdered || this.#isReadingKeys || state === null) return null;
-    const offset = state.nextUnreadKey();
-    if (offset === null || offset >= this.#readableEnd()) return null;
-    const isKnown = offset < state.endOffset || offset === state.startOffset;
-    return isKnown || this.#options.charges.roomFor(owner) > 0 ? offset : null;
-  }
-
-  /** Learns the keys of the records that `readLog` returns. Other fetches wait for the result instead of repeating the read. */
-  async readKeys(
-    fromOffset: Offset,
-    readLog: () => Promise<PartitionRead>,
-  ): Promise<Pick<PartitionRead, 'errorCode' | 'download'>> {
-    this.#isReadingKeys = true;
-    try {
-      const read = await readLog();
-      if (read.sizeBytes === 0) return read;
-      const keys = await readKeys(this.#reader(), fromOffset, logBatches(read.records, read.abortedTransactions));
-      this.state?.addKeys(keys);
-      this.#changed();
-      return { errorCode: ErrorCode.NONE };
-    } finally {
-      this.#isReadingKeys = false;
-    }
-  }
-
-  #reader(): KeyReader {
-    const { copier, topicConfigs } = this.#options.deadLetters;
-    return { copier, maxDecompressedBytes: topicConfigs.decompressionCeilingBytes };
   }
 
   /** Applies a change of the group's config. A new order needs a new load, after which members regain their locks. */
   onConfigChanged(): void {
     if (this.state === null) return;
     this.#jobs.configure();
-    if (this.#options.config().isOrdered === this.#isOrdered) this.#changed();
+    if (this.#options.config().isOrdered === this.keys.isOrdered) this.#changed();
     else this.end(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   }
 
@@ -314,49 +218,8 @@ export class SharePartitionLeader implements LeaderTask {
     queueMicrotask(() => this.#changed());
   }
 
-  // Acknowledgements and locks --------------------------------------------------------------------------------------
+  // Requests without a share session --------------------------------------------------------------------------------
 
-  /** Registers a member that keeps its locks across a leader change. Returns false if it must first check in. */
-  addHolder(memberId: string): boolean {
-    const holders = this.#holders;
-    // The member gets records even if the write fails. It then only lacks the protection.
-    if (this.state !== null && holders.add(memberId)) void this.#writeHolders(() => holders.onAdded(memberId));
-    return !holders.isAwaited(memberId);
-  }
-
-  async #writeHolders(onDone?: () => void): Promise<void> {
-    if (this.state !== null) await this.#write({ ...this.state.position(), lockHolders: this.#holders.memberIds }, onDone);
-  }
-
-  #pruneHolders(): void {
-    const isPresent = (id: string): boolean => this.#options.hasSession(id) || this.state?.holdsLocks(id) === true;
-    if (this.#holders.prune(isPresent)) void this.#writeHolders();
-  }
-
-  /** Resolves to each update's result once the acknowledgements have been persisted. */
-  updateLocks(
-    { isCheckIn, ...request }: Omit<LockRequest, 'nowMs' | 'maxOffset'> & { readonly isCheckIn: boolean },
-    owner: string,
-  ): Promise<readonly ShareLockResult[] | ErrorCode> {
-    const { clock, charges, hasSession } = this.#options;
-    const { memberId } = request;
-    return this.#whenLoaded(async (state, visibleEnd) => {
-      const nowMs = clock.monotonicMs();
-      const maxOffset = charges.roomFor(owner) > 0 ? visibleEnd : state.endOffset;
-      const outcome = state.updateLocks({ ...request, maxOffset, nowMs });
-      if (isError(outcome)) return outcome;
-      // Check-ins have their own connection, so a crashed worker's last one can arrive after its session has ended.
-      const mayHaveCrashed = this.#holders.isReconnecting(memberId, nowMs) && !hasSession(memberId);
-      if (mayHaveCrashed) state.shortenLocks(memberId, nowMs + reconnectMs);
-      this.#charge();
-      this.#setTimer();
-      if (isCheckIn && this.#holders.checkIn(memberId)) this.#wake();
-      const errorCode = outcome.write === null ? ErrorCode.NONE : await this.#write(outcome.write);
-      return errorCode === ErrorCode.NONE ? outcome.results : errorCode;
-    });
-  }
-
-  /** Serves a request that has no share session. */
   async #whenLoaded<T>(serve: (state: SharePartition, visibleEnd: Offset) => T | Promise<T>): Promise<T | ErrorCode> {
     if (this.#state === null) {
       this.#waitingRequests++;
@@ -366,50 +229,10 @@ export class SharePartitionLeader implements LeaderTask {
       queueMicrotask(() => this.maybeEnd());
     }
     const { state } = this;
-    if (state === null) return this.#codeFor(this.#endedWith);
+    if (state === null) return memberErrorOf(this.#endedWith);
     const { leader, replica } = this.leaderPartition;
     const visibleEnd = replica.bounds.highWatermarkFor(false);
     return leader.isHighWatermarkReady && visibleEnd !== null ? await serve(state, visibleEnd) : ErrorCode.OFFSET_NOT_AVAILABLE;
-  }
-
-  /** Resolves to an error code once the acknowledgements have been persisted. */
-  async acknowledge(memberId: string, requested: readonly Acknowledgement[]): Promise<ErrorCode> {
-    const { clock } = this.#options;
-    const ranges =
-      this.state !== null && this.#jobs.releasesJobs(requested)
-        ? await this.#jobs.applyPolicies(this.state, memberId, requested)
-        : requested;
-    const { state } = this;
-    if (state === null)
-      return this.#endedWith === ErrorCode.NONE ? ErrorCode.INVALID_RECORD_STATE : this.#codeFor(this.#endedWith);
-    const write = state.acknowledge(memberId, ranges, clock.monotonicMs());
-    if (isError(write)) return write;
-    this.#setTimer();
-    return write === null ? ErrorCode.NONE : this.#write(write);
-  }
-
-  /** Releases the records of a member whose session has ended, so that other members can acquire them. */
-  async release(memberId: string): Promise<void> {
-    const nowMs = this.#options.clock.monotonicMs();
-    const mayReconnect = this.#holders.has(memberId) && this.#options.config().isRenewEnabled;
-    if (mayReconnect) this.#holders.onSessionEnded(memberId, nowMs + reconnectMs);
-    if (mayReconnect || this.#jobs.isQueue) {
-      // A job's lock always ends in `#tick`, which reads its settings. A tick in progress must not see this lock as expired.
-      this.state?.shortenLocks(memberId, nowMs + (mayReconnect ? reconnectMs : 1));
-      this.#pruneHolders();
-      return this.#setTimer();
-    }
-    const write = this.state?.release(memberId, nowMs) ?? null;
-    const writing = write === null ? null : this.#write(write);
-    this.#pruneHolders();
-    if (writing === null) return;
-    this.#wake();
-    await writing;
-  }
-
-  /** True until the members have checked in with a new leader. Meanwhile, the records that they hold look available. */
-  get awaitsHolders(): boolean {
-    return this.#holders.deadlineMs !== null;
   }
 
   /** A removal takes effect in memory first, so the result is withheld until the removals that it shows are persisted. */
@@ -424,7 +247,7 @@ export class SharePartitionLeader implements LeaderTask {
   /** Ends the backoffs in a range, or removes its records that are not acquired. Resolves once that is persisted. */
   alter(action: RecordAction, firstOffset: Offset, lastOffset: Offset, owner: string): Promise<{ count: number } | ErrorCode> {
     return this.#whenLoaded(async (state, visibleEnd) => {
-      if (this.awaitsHolders) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+      if (this.locks.awaitsHolders) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
       const range = { firstOffset, lastOffset: Math.min(lastOffset, visibleEnd - 1) };
       return await this.#jobs.alter(state, action, range, (write, onDone) => {
         this.#charge(owner);
@@ -439,7 +262,7 @@ export class SharePartitionLeader implements LeaderTask {
   // Log events and writes -------------------------------------------------------------------------------------------
 
   onHighWatermark(): void {
-    this.#wake();
+    this.fetches.wake();
   }
 
   abort(): void {
@@ -457,7 +280,7 @@ export class SharePartitionLeader implements LeaderTask {
     this.#state?.onWritten(write, errorCode === ErrorCode.NONE);
     if (fencedErrors.has(errorCode)) this.#fail(errorCode);
     this.#changed();
-    return this.#codeFor(errorCode);
+    return memberErrorOf(errorCode);
   }
 
   #scheduleCheckpoint(): void {
@@ -474,57 +297,13 @@ export class SharePartitionLeader implements LeaderTask {
     if (write !== null) void this.#write(write);
   }
 
-  /** Maps a persister error to the error for members, like Kafka's `SharePartition.fetchPersisterError`. */
-  #codeFor(errorCode: ErrorCode): ErrorCode {
-    if (fencedErrors.has(errorCode)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    return retriableErrors.has(errorCode) ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode;
-  }
-
-  // Dead letters ----------------------------------------------------------------------------------------------------
-
-  #sendDeadLetters(): void {
-    for (const range of this.state?.takeDeadLetters() ?? []) this.#unwritten.push(range);
-    if (this.#unwritten.length > 0 && !this.#isWritingDeadLetters) void this.#writeDeadLetters();
-  }
-
-  /** Writes the pending dead-letter records, and then archives the originals. */
-  async #writeDeadLetters(): Promise<void> {
-    this.#isWritingDeadLetters = true;
-    while (this.#unwritten.length > 0 && this.state !== null) {
-      // Ranges are written together, because each round reads the log and rewrites the share state.
-      const next = ascendingPrefix(this.#unwritten);
-      await this.#deadLetters.write(next, (part) => this.#archive(part));
-      // Archive any remaining records, which no longer need to be dead-lettered.
-      await this.#archive(next);
-      this.#unwritten.splice(0, next.length);
-    }
-    this.#isWritingDeadLetters = false;
-    this.maybeEnd();
-  }
-
-  async #archive(deadLetters: readonly DeadLetters[]): Promise<void> {
-    for (let write = this.state?.archive(deadLetters) ?? null; write !== null; write = this.state?.archive(deadLetters) ?? null) {
-      if ((await this.#write(write)) === ErrorCode.NONE) return;
-      await sleep(this.#options.timers, retryBackoffMs);
-    }
-  }
-
-  // Waiting fetches -------------------------------------------------------------------------------------------------
-
-  /** Registers a listener that is called whenever more records may be available. */
-  listen(listener: () => void): void {
-    this.#waiting.add(listener);
-  }
-
-  unlisten(listener: () => void): void {
-    this.#waiting.delete(listener);
-  }
+  // Stopping and timers ---------------------------------------------------------------------------------------------
 
   /** Stops serving and unloads the partition. */
   end(errorCode: ErrorCode): void {
     this.#stop(errorCode);
     this.#options.onEnded();
-    this.#wake();
+    this.fetches.wake();
   }
 
   /** Stops serving, but stays registered during the backoff, so that fetches see the error instead of triggering another load. */
@@ -532,13 +311,13 @@ export class SharePartitionLeader implements LeaderTask {
     if (this.#endedWith !== ErrorCode.NONE) return;
     this.#stop(fencedErrors.has(errorCode) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode);
     this.#timer = this.#options.timers.setTimer(retryBackoffMs, () => this.end(errorCode));
-    this.#wake();
+    this.fetches.wake();
   }
 
   #stop(errorCode: ErrorCode): void {
     this.#timer?.cancel();
     this.#checkpointTimer?.cancel();
-    this.#offerTimer?.cancel();
+    this.fetches.close();
     if (this.#endedWith !== ErrorCode.NONE) return;
     this.#endedWith = errorCode;
     this.#detach();
@@ -559,24 +338,18 @@ export class SharePartitionLeader implements LeaderTask {
     if (this.state?.waiting.isFull === true)
       this.#options.onWaitingFull(this.#options.key.groupId, this.leaderPartition.replica.name);
     this.#charge();
-    this.#sendDeadLetters();
+    this.#deadLetters.send();
     this.#setTimer();
     this.#scheduleCheckpoint();
-    this.#wake();
+    this.fetches.wake();
     this.maybeEnd();
-  }
-
-  #wake(): void {
-    this.changes++;
-    for (const listener of [...this.#waiting]) listener();
   }
 
   #nextDueMs(nowMs: number): number {
     const pacedMs = this.#jobs.blockedUntilMs(nowMs) ?? Infinity;
-    return Math.min(this.state?.nextDueMs ?? Infinity, this.#holders.deadlineMs ?? Infinity, pacedMs);
+    return Math.min(this.state?.nextDueMs ?? Infinity, this.locks.checkInDeadlineMs ?? Infinity, pacedMs);
   }
 
-  /** Schedules a timer for the next lock expiry or delayed redelivery. */
   #setTimer(): void {
     if (this.#endedWith !== ErrorCode.NONE) return;
     const nowMs = this.#options.clock.monotonicMs();
@@ -602,26 +375,7 @@ export class SharePartitionLeader implements LeaderTask {
       if (deliveryCount > 0) this.timedOutRecords += lastOffset - firstOffset + 1;
     }
     if (write !== null) void this.#write(write);
-    this.#holders.tick(nowMs);
-    this.#pruneHolders();
+    this.locks.tick(nowMs);
     this.#changed();
   }
-}
-
-/**
- * Returns a function that asks the share coordinator how many ranges it stores for this partition. It is not a method, because
- * the returned closure must not keep the unloaded partition in memory.
- */
-function storedRangeCounter({ key, leaderPartition: { leader }, persister }: SharePartitionLeaderOptions): CountStoredRanges {
-  const { leaderEpoch } = leader;
-  return async () => {
-    const found = await persister.read(key, leaderEpoch);
-    if (!isError(found)) return found.batches.length;
-    return retriableErrors.has(found) ? Infinity : 0;
-  };
-}
-
-function ascendingPrefix(ranges: readonly DeadLetters[]): DeadLetters[] {
-  const end = ranges.findIndex(({ firstOffset }, i) => i > 0 && firstOffset <= (ranges[i - 1] as DeadLetters).lastOffset);
-  return ranges.slice(0, end === -1 ? ranges.length : end);
 }

@@ -99,7 +99,7 @@ export class SharePartitions {
   /** Releases the records acquired by a member that has left. */
   async release(groupId: string, memberId: string): Promise<void> {
     const partitions = [...(this.#groups.get(groupId)?.values() ?? [])];
-    await Promise.all(partitions.map((partition) => partition.release(memberId)));
+    await Promise.all(partitions.map((partition) => partition.locks.release(memberId)));
     for (const partition of partitions) partition.maybeEnd();
   }
 

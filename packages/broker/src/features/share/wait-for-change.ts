@@ -10,7 +10,7 @@ export interface Watch {
   readonly errorCode: ErrorCode;
   /** Null after an error, and while the partition waits to be loaded. */
   readonly source: SharePartitionLeader | null;
-  /** The value of `source.changes` before the read, used to detect a change that happened during it. */
+  /** The value of `source.fetches.changes` before the read, used to detect a change that happened during it. */
   readonly changes: number;
   readonly download?: PartitionRead['download'];
 }
@@ -32,16 +32,16 @@ export function waitForChange(timers: Timers, { watches, leftMs, connection, onW
     const finish = (): void => {
       timer.cancel();
       connection.removeCloseListener(finish);
-      for (const { source } of watches) source?.unlisten(finish);
+      for (const { source } of watches) source?.fetches.unlisten(finish);
       resolve();
     };
     const isLoadPending = watches.some(({ source, errorCode }) => source === null && errorCode === ErrorCode.NONE);
     const timer = timers.setTimer(isLoadPending ? Math.min(leftMs, loadRetryMs) : leftMs, finish);
-    for (const { source } of watches) source?.listen(finish);
+    for (const { source } of watches) source?.fetches.listen(finish);
     for (const { download } of watches) void download?.whenReady?.then(finish);
     connection.addCloseListener(finish);
     onWaiting?.(finish);
     // If a partition changed after the read but before the listeners were registered, no listener will fire, so finish at once.
-    if (watches.some(({ source, changes }) => source !== null && source.changes !== changes)) finish();
+    if (watches.some(({ source, changes }) => source !== null && source.fetches.changes !== changes)) finish();
   });
 }

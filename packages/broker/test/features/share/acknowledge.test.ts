@@ -22,7 +22,7 @@ async function turnsOf(count: number): Promise<number[]> {
       for (const next of deferred.splice(0)) next();
     });
   };
-  const service: unknown = { partitions: { open: () => ({ acknowledge }) }, acknowledgements: { records: [] } };
+  const service: unknown = { partitions: { open: () => ({ locks: { acknowledge } }) }, acknowledgements: { records: [] } };
   const loop = { clock: { monotonicMs: () => 0 }, scheduler: { defer } };
   const options: unknown = { session: {}, mayRead: () => true, mayRenew: false, loop, owner: 'alice' };
   const acknowledgeTypes = Array.from({ length: count }, (_, i) => 1 + (i % 2));

@@ -78,7 +78,7 @@ it('a worker whose connection closes keeps the jobs with which it checks in, and
   await advance(2_000);
   assert.deepEqual(await statesOf(0, 1), ['running', 'running']);
   const updates = [{ offset: 0, deliveryCount: 1, type: 4 }];
-  await leader().updateLocks({ memberId: 'node', previousMemberId: null, isCheckIn: true, updates }, 'alice');
+  await leader().locks.update({ memberId: 'node', previousMemberId: null, isCheckIn: true, updates }, 'alice');
   await advance(1_000);
   assert.deepEqual(await statesOf(0, 1), ['running', 'waiting']);
 });
@@ -100,7 +100,7 @@ for (const { worker, checkInsMs, reconnects, keptMs } of [
     const updates = [{ offset: 0, deliveryCount: 1, type: 4 }];
     for (const ms of checkInsMs) {
       await advance(ms);
-      await leader().updateLocks({ memberId: 'node', previousMemberId: null, isCheckIn: true, updates }, 'alice');
+      await leader().locks.update({ memberId: 'node', previousMemberId: null, isCheckIn: true, updates }, 'alice');
     }
     await advance(keptMs - 1);
     assert.deepEqual(await statesOf(0), ['running']);

@@ -162,7 +162,8 @@ async function describePartition(
         includesOutcomes ? withOutcomes(state.statuses.from(offset), state.outcomeReader()) : state.statuses.from(offset),
       );
       // A job that looks waiting to a new leader may be running on a worker that has yet to check in.
-      const isUncertain = leader.awaitsHolders && described.ranges.some((range) => shareRecordStates[range.state] === 'waiting');
+      const isUncertain =
+        leader.locks.awaitsHolders && described.ranges.some((range) => shareRecordStates[range.state] === 'waiting');
       return { described, isUncertain };
     });
     if (isError(result)) return result;

@@ -98,7 +98,7 @@ async function updatePartition(
   if (isError(partition)) return partition;
   if (isCheckIn) sessions.onCheckIn(groupId, memberId, topicPartition);
   for (const { type } of updates) acknowledgements.records[type] = (acknowledgements.records[type] ?? 0) + 1;
-  return await partition.updateLocks({ memberId, previousMemberId, updates, isCheckIn }, owner);
+  return await partition.locks.update({ memberId, previousMemberId, updates, isCheckIn }, owner);
 }
 
 /** Returns null if the records are malformed. */
