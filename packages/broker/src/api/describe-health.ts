@@ -43,8 +43,8 @@ export const describeHealthHandler = defineHandler({
     if (!access.wouldAllow(describeCluster, clusterResourceName)) {
       return { ...empty, clusterId: broker.clusterId(), nodeId: broker.nodeId };
     }
-    const addresses = wantsAddressCheck ? await broker.health().checkAddresses() : {};
-    return { ...empty, ...broker.health().report((topic) => access.wouldAllow(describeTopic, topic)), ...addresses };
+    const addresses = wantsAddressCheck ? await broker.health.checkAddresses() : {};
+    return { ...empty, ...broker.health.report((topic) => access.wouldAllow(describeTopic, topic)), ...addresses };
   },
   errorResponse: (_request, { errorCode }) => ({ ...empty, errorCode }),
 });

@@ -25,7 +25,7 @@ import { NodeEnvironment } from './environment.ts';
 import { NeedForClients } from './needed-for-clients.ts';
 import { ReadinessDelay } from './readiness-delay.ts';
 import { memoryWarningsOf } from '../runtime/platform/broker-limits.ts';
-import { NodeParts } from './parts.ts';
+import { assembleNode, type NodeParts } from './parts.ts';
 import type { PortsOptions } from './ports.ts';
 import type { PingRequestMessage } from '../runtime/rpc/messages.ts';
 import { settledNode } from './settled-node.ts';
@@ -57,7 +57,7 @@ export async function startBroker(config: BrokerConfig, options: StartOptions = 
     environment.close();
     throw error;
   });
-  const node = new RunningNode(new NodeParts(environment, storage));
+  const node = new RunningNode(assembleNode(environment, storage));
   try {
     await node.start(startedMs);
   } catch (error) {

@@ -50,6 +50,9 @@ export interface FeatureDependencies extends Pick<
   | 'logManager'
   | 'whenApplied'
   | 'workarounds'
+  | 'responseMemory'
+  | 'timestampSearches'
+  | 'patterns'
 > {
   readonly environment: NodeEnvironment;
   readonly coordinators: Coordinators;
@@ -58,10 +61,6 @@ export interface FeatureDependencies extends Pick<
   readonly controllerAs: (actor: AuditActor) => AuditedController;
   /** The queue that lets only one large batch be decompressed at a time. */
   readonly largeBatches: FairTaskQueue;
-  /** Returns the broker's response memory. That is created after the features, so call this only once the broker is running. */
-  readonly responseMemory: TieringBroker['responseMemory'];
-  readonly timestampSearches: () => BrokerServices['timestampSearches'];
-  readonly patterns: TelemetryBroker['patterns'];
   readonly connections: TelemetryBroker['connections'];
 }
 
@@ -292,7 +291,7 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
     persister: coordinators.shareStateClient,
     configOf: shareGroupConfigs(image, config.view),
     maxSessions: () => maxShareSessions(config.view),
-    searches: { run: (client, search) => dependencies.timestampSearches().run(client, search) },
+    searches: dependencies.timestampSearches,
     sessionMemory: limits.ledgerOf('shareSessionMemory'),
     charges: new ShareStateCharges({
       ledger: limits.ledgerOf('shareState'),

@@ -4,6 +4,7 @@
 import type { BoundListener } from '../runtime/config/bound-listener.ts';
 import { boundListener } from '../runtime/config/bound-listener.ts';
 import { ClientListeners, type ClientListenersOptions } from '../core/net/client-listeners.ts';
+import type { Connection } from '../core/net/connection.ts';
 import { startAdminServerNearby } from '../web/observability/admin-port.ts';
 import { startAdminServer, type AdminServer, type AdminServerOptions } from '../web/observability/admin-server.ts';
 import { publicRequests } from '../web/observability/public-requests.ts';
@@ -44,6 +45,10 @@ export class Ports {
   /** The client listeners, followed by the controller listener. */
   get bound(): BoundListener[] {
     return [...this.listeners.bound, boundListener(this.#environment.config.controllerListener, this.rpcPort)];
+  }
+
+  get clientConnections(): Connection[] {
+    return this.listeners.named.flatMap(({ listener }) => [...listener.connections]);
   }
 
   /**

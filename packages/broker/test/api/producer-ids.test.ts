@@ -3,16 +3,15 @@ import { ErrorCode } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ProducerIds } from '../../src/api/shared/producer-ids.ts';
-import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
+import type { ControllerClient } from '../../src/core/quorum/controller-client.ts';
 import { ControllerError } from '../../src/core/quorum/controller-driver.ts';
 
 type Response = { errorCode: number; producerIdStart: number; producerIdLen: number };
 
 function producerIds(...responses: readonly (() => Promise<Response>)[]): { ids: ProducerIds; asked: () => number } {
   let asked = 0;
-  const controller = { call: () => responses[asked++]?.() };
-  const services = { controller, nodeId: 1, lifecycle: { brokerEpoch: 7 } } as unknown as BrokerServices;
-  return { ids: new ProducerIds(() => services), asked: () => asked };
+  const controller = { call: () => responses[asked++]?.() } as unknown as ControllerClient;
+  return { ids: new ProducerIds({ controller, nodeId: 1, brokerEpoch: () => 7 }), asked: () => asked };
 }
 
 const block = (producerIdStart: number) => (): Promise<Response> =>

@@ -46,10 +46,7 @@ function brokerWith(settings: Record<string, number | boolean>, code: number | n
   } as unknown as BrokerServices;
   const broker = {
     ...services,
-    topicCreation: new TopicCreation(
-      () => services,
-      () => 1,
-    ),
+    topicCreation: new TopicCreation(services, () => 1),
   };
   return { broker, world };
 }
@@ -112,7 +109,7 @@ test('a failure to create an internal topic is reported with its reason', async 
   const { broker } = brokerWith(numbers, ErrorCode.INVALID_REPLICATION_FACTOR);
   const rejected: string[][] = [];
   const creation = new TopicCreation(
-    () => broker,
+    broker,
     () => 1,
     (...why) => rejected.push(why),
   );

@@ -110,7 +110,7 @@ export interface BrokerServices extends EventLoop {
   /** Returns null in the simulator. */
   readonly loopLoad: () => LoopLoad | null;
   readonly diskProbe: DiskProbe;
-  readonly health: () => HealthReporter;
+  readonly health: HealthReporter;
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   readonly metadataCursor: () => MetadataCursor;

@@ -6,7 +6,6 @@
  */
 import type { NodeId } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
-import type { BrokerLifecycle } from '../../core/quorum/broker-lifecycle.ts';
 import { controllerApis } from '../../core/quorum/controller-apis.ts';
 import type { ControllerClient } from '../../core/quorum/controller-client.ts';
 import { ControllerError } from '../../core/quorum/controller-driver.ts';
@@ -15,18 +14,18 @@ import { ControllerError } from '../../core/quorum/controller-driver.ts';
 interface IdOwner {
   readonly nodeId: NodeId;
   readonly controller: ControllerClient;
-  readonly lifecycle: Pick<BrokerLifecycle, 'brokerEpoch'>;
+  readonly brokerEpoch: () => number;
 }
 
 const timeoutMs = 5_000;
 
 export class ProducerIds {
-  readonly #broker: () => IdOwner;
+  readonly #broker: IdOwner;
   #next = 0;
   #end = 0;
   #pendingAllocation: Promise<void> | null = null;
 
-  constructor(broker: () => IdOwner) {
+  constructor(broker: IdOwner) {
     this.#broker = broker;
   }
 
@@ -44,8 +43,8 @@ export class ProducerIds {
   }
 
   async #allocateBlock(): Promise<void> {
-    const { controller, nodeId, lifecycle } = this.#broker();
-    const request = { brokerId: nodeId, brokerEpoch: lifecycle.brokerEpoch };
+    const { controller, nodeId, brokerEpoch } = this.#broker;
+    const request = { brokerId: nodeId, brokerEpoch: brokerEpoch() };
     const block = await controller.call(controllerApis.allocateProducerIds, request, timeoutMs).catch((cause: unknown) => {
       if (!(cause instanceof ControllerError)) throw cause;
       throw new ControllerError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, `failed to allocate producer ids: ${cause.message}`, {

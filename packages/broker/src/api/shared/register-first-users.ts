@@ -8,15 +8,16 @@ import { controllerApis } from '../../core/quorum/controller-apis.ts';
 import type { ConfiguredUsersOptions } from '../../core/security/configured-users.ts';
 import { imageWaitMs } from './acl-changes.ts';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
-import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
+import { controllerTimeoutMs, whenImageShows, type ImageWatcher } from './image-waits.ts';
+
+export type UserRegistrar = ImageWatcher & Pick<BrokerServices, 'nodeId' | 'config' | 'lifecycle' | 'controller'>;
 
 /** A request's records must fit into one entry of the metadata log. */
 const maxUsersInRequest = 1_000;
 
 /** Returns the registration function, which rejects with the controller's error on failure. */
-export function registerFirstUsers(services: () => BrokerServices): ConfiguredUsersOptions['register'] {
+export function registerFirstUsers(broker: UserRegistrar): ConfiguredUsersOptions['register'] {
   return async (users, isShown) => {
-    const broker = services();
     const { nodeId: brokerId, lifecycle, controller, clock } = broker;
     for (let i = 0; i < users.length; i += maxUsersInRequest) {
       const request = { brokerId, brokerEpoch: lifecycle.brokerEpoch, users: users.slice(i, i + maxUsersInRequest) };

@@ -61,7 +61,7 @@ export interface CreationOptions {
 }
 
 export class TopicCreation {
-  readonly #broker: () => TopicCreator;
+  readonly #broker: TopicCreator;
   readonly #expectedBrokers: () => number;
   readonly #onRejected: (internalTopic: string, reason: string) => void;
   readonly #controllerAs: (actor: AuditActor) => Pick<ControllerClient, 'call'>;
@@ -72,10 +72,10 @@ export class TopicCreation {
 
   /** `onRejected` reports why an internal topic could not be created. Clients only see COORDINATOR_NOT_AVAILABLE. */
   constructor(
-    broker: () => TopicCreator,
+    broker: TopicCreator,
     expectedBrokers: () => number,
     onRejected: (internalTopic: string, reason: string) => void = () => undefined,
-    controllerAs: (actor: AuditActor) => Pick<ControllerClient, 'call'> = () => broker().controller,
+    controllerAs: (actor: AuditActor) => Pick<ControllerClient, 'call'> = () => broker.controller,
   ) {
     this.#controllerAs = controllerAs;
     this.#broker = broker;
@@ -98,15 +98,15 @@ export class TopicCreation {
     const userTopics: string[] = [];
     for (const name of missing) {
       // A consumer that subscribes early must not take the audit topic's name.
-      if (name === auditTopic && this.#broker().config.view.boolean('jackdaw.audit.topic.enable')) continue;
+      if (name === auditTopic && this.#broker.config.view.boolean('jackdaw.audit.topic.enable')) continue;
       const coordinator = coordinatorTopicNamed(name);
       if (coordinator === undefined) userTopics.push(name);
-      else this.#start([newInternalTopic(this.#broker(), coordinator, this.#expectedBrokers())], {}, 0);
+      else this.#start([newInternalTopic(this.#broker, coordinator, this.#expectedBrokers())], {}, 0);
     }
     this.#startUserTopics(userTopics, options);
     const creations = new Set(names.flatMap((name) => this.#pending.get(name) ?? []));
     await new Promise<void>((resolve) => {
-      const timer = this.#broker().timers.setTimer(waitMs, resolve);
+      const timer = this.#broker.timers.setTimer(waitMs, resolve);
       void Promise.all(creations).finally(() => {
         timer.cancel();
         resolve();
@@ -119,7 +119,7 @@ export class TopicCreation {
    * reason.
    */
   async createAs(topic: NewTopic): Promise<string | null> {
-    const broker = this.#broker();
+    const broker = this.#broker;
     try {
       const request = { topics: [topic], timeoutMs: controllerTimeoutMs, validateOnly: false };
       const { topics } = await broker.controller.call(controllerApis.createTopics, request, controllerTimeoutMs);
@@ -140,7 +140,7 @@ export class TopicCreation {
   /** Skips the topics for which the user has no room or no quota. */
   #startUserTopics(names: readonly string[], options: CreationOptions): void {
     const { user = '', quota, configs = [], usesControllerDefaults = false } = options;
-    const { view } = this.#broker().config;
+    const { view } = this.#broker.config;
     const settingOf = (key: NumberKey): number =>
       view.isSet(key) && !usesControllerDefaults ? view.number(key) : controllerDefault;
     const numPartitions = settingOf('num.partitions');
@@ -173,7 +173,7 @@ export class TopicCreation {
     { user = '', quota, actor }: CreationOptions,
     chargedPerTopic: number,
   ): Promise<void> {
-    const broker = this.#broker();
+    const broker = this.#broker;
     try {
       const api = { ...controllerApis.createTopics, principal: user };
       const request = { topics, timeoutMs: controllerTimeoutMs, validateOnly: false };

@@ -43,7 +43,7 @@ export interface TelemetryBroker {
   readonly random: Randomness;
   readonly image: () => MetadataImage;
   /** Returns the broker's pattern scheduler. It is created after this service, so call this only once the broker is running. */
-  readonly patterns: () => PatternScheduler;
+  readonly patterns: PatternScheduler;
   /** The open connections of all Kafka listeners. */
   readonly connections: () => Connection[];
   /** `telemetry.max.bytes` */
@@ -164,7 +164,7 @@ export class TelemetryService implements BrokerFeature {
 
   warnings(): readonly string[] {
     const subscriptions = this.#current;
-    if (subscriptions.count > 0) this.#broker.patterns().runInBackground(subscriptions.compile(), '', 'client metrics');
+    if (subscriptions.count > 0) this.#broker.patterns.runInBackground(subscriptions.compile(), '', 'client metrics');
     return subscriptions.problems;
   }
 
@@ -195,7 +195,7 @@ export class TelemetryService implements BrokerFeature {
       },
       this.#broker.workarounds,
     );
-    const matched = await this.#broker.patterns().run(steps, { owner: connection.owner, isCancelled: () => connection.isClosed });
+    const matched = await this.#broker.patterns.run(steps, { owner: connection.owner, isCancelled: () => connection.isClosed });
     if (matched.kind === 'cancelled') return null;
     const entry = matched.kind === 'done' ? this.instances.findOrAdd(connection, instanceId) : null;
     if (matched.kind !== 'done' || entry === null) {

@@ -16,7 +16,7 @@ import { WakeUp } from './wake-up.ts';
 export interface DownloadCacheOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly memory: () => Pick<ResponseMemory, 'overdraw' | 'release'>;
+  readonly memory: Pick<ResponseMemory, 'overdraw' | 'release'>;
   readonly pacer: Pick<RatePacer, 'tryStart'>;
   readonly maxBytes: number;
 }
@@ -161,7 +161,7 @@ export class DownloadCache<T> {
     for (const key of keys) this.#byKey.set(key, entry);
     this.#entries.add(entry);
     this.#usedBytes += countedBytes;
-    memory().overdraw(countedBytes);
+    memory.overdraw(countedBytes);
     void this.#download(entry, download);
     return entry;
   }
@@ -214,6 +214,6 @@ export class DownloadCache<T> {
     this.#entries.delete(entry);
     if (entry.outcome?.kind === 'cached') entry.dispose?.(entry.outcome.value);
     this.#usedBytes -= entry.countedBytes;
-    this.#options.memory().release(entry.countedBytes);
+    this.#options.memory.release(entry.countedBytes);
   }
 }

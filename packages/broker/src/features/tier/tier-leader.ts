@@ -289,7 +289,7 @@ export class TierLeader implements LeaderTask, RemoteLog {
       const plan = await planUpload(this.#leadership, baseOffset, Math.min(endOffset, replica.damagedFrom ?? Infinity));
       if (plan === null) return null;
       while (!signal.aborted && !uploadPacer.tryStart(plan.dataBytes)) await sleep(broker.timers, throttledPollMs);
-      const { buffers } = broker.responseMemory();
+      const { buffers } = broker.responseMemory;
       const context = { ...this.#leadership, store, prefix: this.#prefix, signal, random: broker.random, buffers };
       return await counters.count(replica.topicName, 'copy', plan.dataBytes, () => uploadPiece(context, plan));
     } catch (error) {

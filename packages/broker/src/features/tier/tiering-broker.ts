@@ -25,7 +25,7 @@ export interface TieringBroker extends EventLoop {
   readonly limitExpiry: (replica: Partition) => Offset;
   readonly topicConfigs: Pick<TopicConfigs, 'of' | 'tierSettingsOf'>;
   readonly controller: Pick<ControllerClient, 'call'>;
-  readonly responseMemory: () => Pick<ResponseMemory, 'overdraw' | 'release' | 'buffers'>;
+  readonly responseMemory: Pick<ResponseMemory, 'overdraw' | 'release' | 'buffers'>;
   /** Logs a rate-limited warning. */
   readonly warn: (fields: object, message: string) => void;
 }

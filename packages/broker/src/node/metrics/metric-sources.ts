@@ -28,7 +28,7 @@ export interface MetricParts extends NetworkParts, HealthParts {
   readonly replica: ReplicaCore;
   readonly health: Health;
   readonly disks: DiskMonitor;
-  readonly cleaner: () => LogCleaner;
+  readonly cleaner: LogCleaner;
 }
 
 export function metricSources(parts: MetricParts): MetricSources {
@@ -39,7 +39,7 @@ export function metricSources(parts: MetricParts): MetricSources {
     *collect() {
       yield { bounded: yield* replicaFamilies(services, replica) };
       yield { bounded: diskFamilies(parts.disks, services.logManager.failed) };
-      yield { bounded: cleanerFamilies(parts.cleaner(), services.logManager) };
+      yield { bounded: cleanerFamilies(parts.cleaner, services.logManager) };
       yield { bounded: yield* controllerFamilies(core) };
       yield { bounded: [yield* healthFamily(parts), failureRiskFamily(parts)] };
       yield { bounded: raftFamilies(core) };

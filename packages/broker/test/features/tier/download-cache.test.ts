@@ -15,7 +15,7 @@ function newCache(bytesPerSecond = Number.MAX_SAFE_INTEGER) {
     release: (bytes: number) => void (memory.bytes -= bytes),
   };
   const pacer = new RatePacer(timers.clock, () => bytesPerSecond);
-  const cache = new DownloadCache<string>({ clock: timers.clock, timers, memory: () => memory, pacer, maxBytes: 8_000 });
+  const cache = new DownloadCache<string>({ clock: timers.clock, timers, memory, pacer, maxBytes: 8_000 });
   const started = new Map<string, { resolve: (value: string) => void; reject: (error: Error) => void }>();
   const request = (key: string, { owner = 'alice', isReadAhead = false, sizeBytes = 1_000 } = {}): boolean => {
     const run = (): Promise<string> => new Promise((resolve, reject) => started.set(key, { resolve, reject }));

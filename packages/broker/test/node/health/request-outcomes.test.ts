@@ -186,7 +186,7 @@ test("an earlier error in a response does not hide the broker's fault", () => {
 
 test('DescribeHealth tells any user which broker responds, and the rest only as the ACLs allow', async () => {
   const report = (mayName: (topic: string) => boolean) => ({ isAuthorized: true, symptoms: ['mine', 'theirs'].filter(mayName) });
-  const broker = { nodeId: 7, clusterId: () => 'c', health: () => ({ report }) };
+  const broker = { nodeId: 7, clusterId: () => 'c', health: { report } };
   const describe = async (allowed: string[]) => {
     const context = { access: { wouldAllow: (_action: unknown, name: string) => allowed.includes(name) } };
     const response = await describeHealthHandler.handle(broker as never, { wantsAddressCheck: false }, context as never);

@@ -53,7 +53,7 @@ export function sourcesOf(state: BrokerState = {}): MetricSources {
     features,
     monitor: { survey: () => Promise.resolve(survey), latest: () => survey, surveyLocally: () => survey },
     disks: { directories: [] },
-    cleaner: () => new LogCleaner({ broker: services } as unknown as LogCleanerOptions),
+    cleaner: new LogCleaner({ broker: services } as unknown as LogCleanerOptions),
     health: { started: () => ({ isOk: isStarted }) },
     dispatcher: () => ({ openRequests: 1, waitingRequests: [{ request: 'JoinGroup', count: 2, ageMs: 1_500 }] }),
     listeners: () => [{ name: 'PLAINTEXT', listener }],
