@@ -136,6 +136,7 @@ test('CPU throttling is named instead of the disk or the link that it makes seem
     withReports({ ...leader, ...throttled }),
     withReports(leader, throttled),
     withReports({ ...throttled, symptoms: [{ ...slowWrites, operation: 'compaction' }] }),
+    withReports({ ...throttled, symptoms: [{ ...slowWrites, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }] }),
     factsOf({ sickBrokers: sick('disk') }, [{}, throttled]),
     factsOf({ sickBrokers: sick('link') }, [{}, throttled]),
     factsOf({ sickBrokers: sick('slow') }, [{}, throttled]),

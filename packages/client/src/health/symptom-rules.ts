@@ -82,7 +82,10 @@ function explain(symptom: Symptom, report: NodeReport, facts: SymptomFacts): Exp
     const remedy = 'start or repair the brokers that host its replicas';
     return { cause: "a partition of the coordinator's topic may have no leader, or too few in-sync replicas", remedy };
   }
-  return facts.hasController ? { cause: 'the cause is unknown', remedy: readLog } : noController;
+  if (!facts.hasController) return noController;
+  // A starved broker is late to open new partitions and to take over leaderships.
+  if (isThrottled(report)) return { cause: throttlingText([report]), remedy: `${cpuLimitRemedy}; for other causes, ${readLog}` };
+  return { cause: 'the cause is unknown', remedy: readLog };
 }
 
 /** Names every cause that the facts show, because removing only one of them would not end the delay. */
