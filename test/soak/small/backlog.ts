@@ -7,8 +7,8 @@ import { SequenceChecker } from '../checkers.ts';
 import { readRange, stallTimeoutMs } from '../workloads/workload.ts';
 
 /** Each partition has a producer and a consumer, each with its own connections. */
-const partitionCount = 24;
-const recordsPerPartition = 100;
+const partitionCount = 48;
+const recordsPerPartition = 30;
 const valueBytes = 100_000;
 
 export class Backlog {

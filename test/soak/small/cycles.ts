@@ -37,10 +37,13 @@ export async function runCycles(brokers: Brokers, plan: Plan, onStep: (step: str
     const [backlog, updatesTopic] = [new Backlog(`backlog-${cycle}`, connect, plan.seed), `updates-${cycle}`];
     await backlog.write(cluster);
     onStep('a backlog is written');
+    const burst = new Backlog(`burst-${cycle}`, connect, plan.seed);
+    await Promise.all([burst.write(cluster), backlog.read()]);
+    onStep('a second backlog is written while the first is read');
     await writeUpdates(client, cluster, updatesTopic);
     onStep('millions of updates are written');
-    await Promise.all([backlog.read(), waitForCompaction(cluster, updatesTopic)]);
-    onStep('the backlog is read, and the updates are compacted');
+    await Promise.all([burst.read(), waitForCompaction(cluster, updatesTopic)]);
+    onStep('the second backlog is read, and the updates are compacted');
     for (const nodeId of cluster.nodeIds) {
       await injector.waitUntilSettled();
       // In each cycle, another broker has to recover its logs.
@@ -52,7 +55,7 @@ export async function runCycles(brokers: Brokers, plan: Plan, onStep: (step: str
     await Promise.all([backlog.read(), checkUpdates(client, updatesTopic), waitForCheckers(workloads, writing.signal)]);
     for (const _partition of bulk.progress) await tier.reread();
     await waitForPoint(client, Date.now());
-    for (const { error } of await deleteTopics(client, [backlog.topic, updatesTopic])) assert.ifError(error);
+    for (const { error } of await deleteTopics(client, [backlog.topic, burst.topic, updatesTopic])) assert.ifError(error);
     onStep(`cycle ${cycle} is checked and backed up`);
   };
   const supervise = async (): Promise<void> => {

@@ -25,7 +25,7 @@ export const requestLimits = {
   }),
   /**
    * Kafka has no limit by default. The pool fits the largest request, except on a broker below 500 MiB, which could not survive
-   * that many small ones. A request that exceeds the pool waits until the pool is empty.
+   * that many small ones. A request that exceeds the pool waits until the pool is half empty.
    */
   requestMemory: pool({
     what: 'memory for the requests of all connections',
@@ -34,7 +34,8 @@ export const requestLimits = {
     value: (memory) => divisibleMemory(memory) / 5,
     adjust: (value, setting, defaultValue, memory) => {
       const largest = setting('socket.request.max.bytes') ?? defaultRequestBytes;
-      return Math.max(value || defaultValue, largest > defaultRequestBytes ? largest : Math.min(largest, memory / 5));
+      const mustFit = largest > defaultRequestBytes || largest <= memory / 5;
+      return Math.max(value || defaultValue, mustFit ? largest : defaultValue);
     },
     memory: 'buffers',
     guaranteedShare: 1 / 12,

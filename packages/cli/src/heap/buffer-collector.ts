@@ -23,11 +23,12 @@ export class BufferCollector {
     this.#collect = collect;
   }
 
-  /** Runs a minor collection if enough garbage has accumulated. `bytes` is the current size of external memory. */
-  maybeCollect(bytes: number): void {
+  /** Runs a minor collection if enough garbage has accumulated. Takes the size of external memory, and returns what is left. */
+  maybeCollect(bytes: number): number {
     this.#usedBytes = Math.min(this.#usedBytes, bytes);
-    if (bytes - this.#usedBytes < maxGarbageBytes) return;
+    if (bytes - this.#usedBytes < maxGarbageBytes) return bytes;
     this.#collect('minor');
     this.#usedBytes = getHeapStatistics().external_memory;
+    return this.#usedBytes;
   }
 }

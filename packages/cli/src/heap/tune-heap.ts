@@ -7,6 +7,7 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { fromBroker } from '../broker-package.ts';
 import { BufferCollector } from './buffer-collector.ts';
+import { OldBufferCollector } from './old-buffer-collector.ts';
 import { YoungGeneration } from './young-generation.ts';
 
 /**
@@ -31,12 +32,15 @@ const flags = [
 export async function tuneHeap(): Promise<void> {
   for (const flag of flags) setFlagsFromString(flag);
   (await fromBroker('allowHeapGrowth'))(heapGrowthPercent);
-  const buffers = new BufferCollector(await fromBroker('collectGarbage'));
+  const collect = await fromBroker('collectGarbage');
+  const { memoryLimitBytes = Infinity } = await fromBroker('systemPlatform');
+  const buffers = new BufferCollector(collect);
+  const oldBuffers = new OldBufferCollector(collect, memoryLimitBytes);
   const young = new YoungGeneration();
   const whileBusy = await fromBroker('whileBusy');
   whileBusy(() => {
     const { external_memory: externalBytes, total_heap_size: heapBytes } = getHeapStatistics();
-    buffers.maybeCollect(externalBytes);
+    oldBuffers.maybeCollect(buffers.maybeCollect(externalBytes));
     young.adjustGrowth(heapBytes);
   });
 }

@@ -138,7 +138,7 @@ socket.listen.backlog.size int 4096 >=1 ro medium
 queued.max.request.bytes long -1 - cluster medium
   Memory limit for in-flight requests on all connections. When it is reached, the broker pauses reading. -1 means up to a fifth
   of the broker's memory (a tenth at 1 GiB). Values below socket.request.max.bytes are raised to that, or on a broker with less
-  than 500 MiB to a fifth of its memory.
+  than 500 MiB to the default.
 socket.request.max.bytes int 104857600 >=1 ro high
   Maximum size of a request. The broker closes a connection that sends a larger one.
 telemetry.max.bytes int 1048576 >=1 ro low

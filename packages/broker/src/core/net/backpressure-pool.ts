@@ -38,6 +38,8 @@ export interface BackpressurePoolOptions {
   readonly description: string;
   /** The maximum number of waiting connections. Beyond it, the user with the most has their newest waiting connection closed. */
   readonly maxWaiting?: () => number;
+  /** The share of the pool that may be in use when a request larger than the pool is granted. Default: 0. */
+  readonly busyShare?: number;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
 }
@@ -122,8 +124,10 @@ export class BackpressurePool {
 
   #tryGrow({ lease, owner, requestedBytes }: Entry, mayReclaim: boolean): boolean {
     const missing = requestedBytes - lease.amount;
-    // If no other connection holds memory, grant the request even if it is larger than the whole pool.
-    if (this.#budget.used > lease.amount && !this.#quota.allows(owner, missing)) return mayReclaim && lease.tryGrow(missing);
+    const { capacity, used } = this.#budget;
+    // A request that is larger than the whole pool overdraws it, once the other connections leave enough of it unused.
+    const maxOtherBytes = requestedBytes > capacity ? capacity * (this.#options.busyShare ?? 0) : 0;
+    if (used - lease.amount > maxOtherBytes && !this.#quota.allows(owner, missing)) return mayReclaim && lease.tryGrow(missing);
     lease.overdraw(missing);
     return true;
   }

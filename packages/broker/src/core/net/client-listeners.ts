@@ -89,6 +89,8 @@ export class ClientListeners {
 
 function requestMemoryOf({ limits, platform }: ClientListenersOptions): BackpressurePool {
   return new BackpressurePool({
+    // A small broker's pool cannot hold the largest request, and steady traffic never leaves it empty.
+    busyShare: 1 / 2,
     ledger: limits.ledgerOf('requestMemory'),
     description: 'the memory for requests (queued.max.request.bytes)',
     maxWaiting: () => Math.max(minWaitingConnections, Math.floor(limits.valueOf('requestMemory') / bytesPerWaitingConnection)),

@@ -17,6 +17,7 @@ function newPool(maxWaiting = 10) {
     ledger: new Ledger(100),
     description: 'the pool',
     maxWaiting: () => maxWaiting,
+    busyShare: 1 / 2,
     clock,
     scheduler,
   });
@@ -65,6 +66,19 @@ test('a connection that is still sending its request keeps it, and a user with s
   assert.ok(open('alice', 'small').resize(3) && !open('bob', 'large').resize(30));
   passHalfSecond();
   assert.deepEqual(events, []);
+});
+
+test('requests larger than the pool are granted one at a time, while it is at most half full', () => {
+  const { events, open, runTurns } = newPool();
+  const [steady, burst, first] = [open('alice', 'steady'), open('alice', 'burst'), open('alice', 'first')];
+  assert.ok(steady.resize(30) && burst.resize(30));
+  assert.ok(!first.resize(150) && !open('alice', 'second').resize(150));
+  burst.release();
+  runTurns();
+  assert.deepEqual(events, ['first granted']);
+  first.release();
+  runTurns();
+  assert.deepEqual(events, ['first granted', 'second granted']);
 });
 
 test('a stalled connection is closed only while another one waits', () => {

@@ -74,7 +74,7 @@ test("the cleaner's map, the request pool and the caches shrink on a small broke
   );
   assert.deepEqual(
     sizesOf((bytes) => limitsWith(bytes / mebibyte).valueOf('requestMemory')),
-    [51, 100, 102, 3_276],
+    [25, 100, 102, 3_276],
   );
   assert.deepEqual(
     sizesOf((bytes) => scaledToMemory(16 * mebibyte, bytes)),
