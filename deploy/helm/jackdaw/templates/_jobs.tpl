@@ -161,7 +161,7 @@ elif [ -f /etc/jackdaw/start.sh ]; then
   esac
 fi
 [ ! -f /etc/jackdaw/start.sh ] || [ "$installed_restore_mode" = {{ not (empty .Values.restoreMode) }} ] ||
-  reject 'restoreMode can be set only by an installation. See "Restore a backup" in docs/operate/kubernetes.md.'
+  reject 'restoreMode can be set only by an installation, so uninstall the release to turn it on or off. See "Restore a backup" in docs/operate/kubernetes.md.'
 {{- if .isRollback }}
 
 storage={{ include "jackdaw.shellQuote" (include "jackdaw.storage" .) }}
