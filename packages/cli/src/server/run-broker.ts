@@ -6,6 +6,7 @@ import type { Broker, StartOptions } from '@jackdaw/broker';
 import { fromBroker } from '../broker-package.ts';
 import { CrashLoop } from '../commands/server/crash-loop.ts';
 import { CommandError } from '../failure.ts';
+import { allocatorWarnings } from '../heap/allocator-warning.ts';
 import { tuneHeap } from '../heap/tune-heap.ts';
 import type { GoodConfig } from '../server-config.ts';
 import { explainFatal, explainHungDisks, explainStart, idTaken } from './explain-failure.ts';
@@ -32,11 +33,12 @@ export async function runBroker({ config, warnings }: GoodConfig, options: RunOp
   crashLoop.resetWhenStable();
   process.on('uncaughtExceptionMonitor', (error) => crashLoop.onCrash(error));
   const startBroker = await fromBroker('startBroker');
+  const { memoryLimitBytes = Infinity } = await fromBroker('systemPlatform');
   const fatal = new AbortController();
   const startOptions = {
     ...options.start,
     includeProcessMetrics: true,
-    warnings,
+    warnings: [...warnings, ...allocatorWarnings(memoryLimitBytes, process)],
     onFatal: (error: Error): void => fatal.abort(error),
     signal,
   };

@@ -1,0 +1,34 @@
+/** Tests that a small broker gets an allocator that returns freed buffers, or says that it lacks one. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { environmentWithout } from '@jackdaw/harness';
+import { allocatorWarnings } from '../../src/heap/allocator-warning.ts';
+
+const mebibyte = 1 << 20;
+const launcher = fileURLToPath(new URL('../../../bin/heap-limit.js', import.meta.url));
+
+/** Returns the threshold with which the launcher would replace its process, or '' if it would keep the process. */
+function thresholdAfterLaunch(memoryBytes: number, env: Record<string, string> = {}): string {
+  const script = `
+    Object.defineProperty(process, 'platform', { value: 'linux' });
+    process.constrainedMemory = () => ${memoryBytes};
+    process.execve = (file, args, env) => console.log(env.MALLOC_MMAP_THRESHOLD_);
+    require(process.argv[1]).fitHeapLimit();`;
+  const options = { encoding: 'utf8', env: { ...environmentWithout(/^(MALLOC|NODE_)/), ...env } } as const;
+  return execFileSync(process.execPath, ['-e', script, launcher], options).trim();
+}
+
+test('the launcher sets the threshold once, and only for a small broker', () => {
+  assert.equal(thresholdAfterLaunch(256 * mebibyte), '131072');
+  assert.equal(thresholdAfterLaunch(256 * mebibyte, { MALLOC_MMAP_THRESHOLD_: '65536' }), '');
+  assert.equal(thresholdAfterLaunch(1024 * mebibyte), '');
+});
+
+test('a small broker without the threshold warns, and names the variable', () => {
+  const linux = { platform: 'linux', env: {} } as const;
+  assert.match(allocatorWarnings(256 * mebibyte, linux).join(), /256 MiB.*MALLOC_MMAP_THRESHOLD_=131072/);
+  assert.deepEqual(allocatorWarnings(256 * mebibyte, { ...linux, env: { MALLOC_MMAP_THRESHOLD_: '131072' } }), []);
+  assert.deepEqual(allocatorWarnings(1024 * mebibyte, linux), []);
+});
