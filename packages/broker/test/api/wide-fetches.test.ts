@@ -73,11 +73,12 @@ function wideBroker(readMs = 0) {
       },
     },
   };
+  const closeListeners = new Set<() => void>();
   const connection = {
     owner: 'alice',
     clientSoftware: '',
-    addCloseListener: () => undefined,
-    removeCloseListener: () => undefined,
+    addCloseListener: (listener: () => void) => closeListeners.add(listener),
+    removeCloseListener: (listener: () => void) => closeListeners.delete(listener),
   };
   const context = contextOf(11, { connection } as unknown as Partial<RequestContext>);
   return {
@@ -96,6 +97,7 @@ function wideBroker(readMs = 0) {
       clock.advance(500);
       for (const callback of [...timers]) callback();
     },
+    disconnect: (): void => closeListeners.forEach((listener) => listener()),
     hasIdleReaders: (): boolean => hosted.some(({ replica }) => !replica.idleReaders.isEmpty),
   };
 }
@@ -133,6 +135,35 @@ test('a fetch without a session reads only the changed partition when it wakes, 
   const expected = all.toReversed().map((partition) => [partition, partition === 700 ? 6 : 5]);
   assert.deepEqual(highWatermarksOf(await response), expected);
   assert.deepEqual(broker.work, { reads: count + 1, fetchRequests: count, bytesOut: batchBytes });
+  broker.disconnect();
+  assert.equal(broker.hasIdleReaders(), false);
+});
+
+test("a connection's next fetch of the same partitions reads only those that have changed, and follows its own order", async () => {
+  const broker = wideBroker();
+  await broker.fetch(requestOf(all, { maxWaitMs: 0 }));
+  broker.append(9);
+  const rotated = [...all.slice(500), ...all.slice(0, 500)];
+  const request = requestOf(rotated);
+  Object.assign(request.topics[0]?.partitions[0] ?? assert.fail(), { fetchOffset: 2 });
+  const response = await broker.fetch(request);
+  assert.deepEqual(
+    highWatermarksOf(response),
+    rotated.map((partition) => [partition, partition === 9 ? 6 : 5]),
+  );
+  assert.deepEqual([broker.work.reads, broker.work.bytesOut], [count + 2, 2 * batchBytes]);
+});
+
+test('a fetch of other partitions than the last one lists exactly its own', async () => {
+  const broker = wideBroker();
+  for (const partitions of [all.slice(1), all.slice(0, -1), all.slice(2), [3, ...all.slice(3)], all]) {
+    const response = await broker.fetch(requestOf(partitions, { maxWaitMs: 0 }));
+    assert.deepEqual(
+      highWatermarksOf(response).map(([partition]) => partition),
+      [...new Set(partitions)],
+    );
+  }
+  broker.disconnect();
   assert.equal(broker.hasIdleReaders(), false);
 });
 
@@ -141,7 +172,9 @@ test('a fetch that times out reads nothing again, and lists a repeated partition
   const response = broker.fetch(requestOf([...all, 3]));
   await broker.whenWaiting();
   broker.timeOut();
-  assert.deepEqual([highWatermarksOf(await response).length, broker.work.reads, broker.hasIdleReaders()], [count, count, false]);
+  assert.deepEqual([highWatermarksOf(await response).length, broker.work.reads], [count, count]);
+  broker.disconnect();
+  assert.equal(broker.hasIdleReaders(), false);
 });
 
 test('one append wakes every fetch that waits for the partition', async () => {

@@ -40,12 +40,16 @@ export interface TrackedPartition extends FetchPartition, IdleReader {
 }
 
 export const fullReadIntervalMs = 1_000;
+/** A consumer of this many partitions may keep the event loop busy with nothing but empty reads. */
+export const widePartitions = 1_000;
 
 export class FetchPartitions {
   /** Called when an idle partition becomes active. A waiting fetch sets it. */
   onActivated: (() => void) | null = null;
   readonly #all = new Map<PartitionKey, TrackedPartition>();
   readonly #active = new YoungSet<TrackedPartition>();
+  /** All partitions in the order of the latest request, once a fetch without a session has been repeated. */
+  #repeated: readonly TrackedPartition[] | null = null;
   #lastOrder = 0;
   #fetchCount = 0;
   #lastFullRead = { atMs: -Infinity, conditions: '' };
@@ -65,9 +69,20 @@ export class FetchPartitions {
     return this.#all.get(key);
   }
 
-  /** Includes the idle partitions. The order is that in which they were added. */
+  /** Includes the idle partitions. The order is that in which they were added, or that of the last `tryRepeat`. */
   values(): Iterable<TrackedPartition> {
-    return this.#all.values();
+    return this.#repeated ?? this.#all.values();
+  }
+
+  /** Orders the partitions like a repeated request. Returns false unless it names each of them exactly once. */
+  tryRepeat(requested: readonly TrackedPartition[]): boolean {
+    const formerOrder = this.#lastOrder;
+    for (const partition of requested) {
+      if (partition.order > formerOrder) return false;
+      this.moveToEnd(partition);
+    }
+    this.#repeated = requested;
+    return requested.length === this.#all.size;
   }
 
   /** Adds a partition at the end of the order. The caller sets its fetch position. */

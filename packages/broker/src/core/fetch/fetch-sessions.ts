@@ -5,10 +5,13 @@
  * Both the number of sessions (`max.incremental.fetch.session.cache.slots`) and their total partition count are bounded. When
  * the cache is full, it evicts the least recently used session if that has been idle long enough, or a session of a user above
  * their fair share. Otherwise the new consumer fetches without a session, which always works.
+ *
+ * librdkafka and kafkajs use no sessions, and name all their partitions in every fetch. If those are many, the broker keeps them in
+ * a session that the client never learns of, so that the connection's next fetch does not read the idle ones again.
  */
-import { FairBudget, Ledger, type Clock, type Lease, type Randomness } from '@jackdaw/base';
+import { buggify, FairBudget, Ledger, type Clock, type Lease, type Randomness } from '@jackdaw/base';
 import { ErrorCode, longNameBytes, type FetchRequest } from '@jackdaw/protocol';
-import { FetchPartitions, type PartitionKey } from './fetch-partitions.ts';
+import { FetchPartitions, widePartitions, type PartitionKey, type TrackedPartition } from './fetch-partitions.ts';
 
 interface Session {
   readonly id: number;
@@ -23,10 +26,24 @@ interface Session {
   readonly size: Lease;
 }
 
+interface HiddenSession {
+  readonly session: Session;
+  readonly keyOf: KeyOf;
+}
+
+export interface FetchConnection {
+  /** A session counts toward this user's fair share, and is invisible to other users. */
+  readonly owner: string;
+  readonly isClosed: boolean;
+  addCloseListener(listener: () => void): void;
+}
+
 export interface FetchPlan {
   /** 0 if there is no session, in which case the response lists every partition. */
   readonly sessionId: number;
   readonly isIncremental: boolean;
+  /** If false, the caller must close `partitions` after the fetch. */
+  readonly isKept: boolean;
   readonly partitions: FetchPartitions;
 }
 
@@ -53,6 +70,8 @@ export class FetchSessions {
   readonly #partitions: FairBudget;
   /** Ordered from least to most recently used. */
   readonly #sessions = new Map<number, Session>();
+  /** An entry's session may have been removed. */
+  readonly #hidden = new WeakMap<FetchConnection, HiddenSession>();
 
   constructor({ clock, random, slots }: { clock: Clock; random: Randomness; slots: Ledger }) {
     this.#clock = clock;
@@ -75,16 +94,16 @@ export class FetchSessions {
     return this.#sessions.get(sessionId)?.partitions.size ?? 0;
   }
 
-  /**
-   * Resolves a request against its session. A session counts toward the fair share of `owner`, and is invisible to other users.
-   */
-  plan(request: FetchRequest, usesTopicIds: boolean, owner: string): FetchPlanResult {
+  /** Resolves a request against its session. A connection must have finished its previous fetch. */
+  plan(request: FetchRequest, usesTopicIds: boolean, connection: FetchConnection): FetchPlanResult {
+    const { owner } = connection;
     const { sessionId, sessionEpoch } = request;
     const found = this.#sessions.get(sessionId);
     const session = found?.owner === owner ? found : undefined;
     if (sessionEpoch === initialEpoch || sessionEpoch === finalEpoch) {
       this.#remove(session);
-      return this.#planFull(request, usesTopicIds, owner);
+      if (sessionEpoch === initialEpoch) return this.#planNewSession(request, usesTopicIds, owner);
+      return this.#planWithoutSession(request, usesTopicIds, connection);
     }
     if (session === undefined) return { error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND };
     if (session.nextEpoch !== sessionEpoch) return { error: ErrorCode.INVALID_FETCH_SESSION_EPOCH };
@@ -97,19 +116,38 @@ export class FetchSessions {
     // The client falls back to a full fetch and continues without a session.
     if (isTooLarge) return { error: ErrorCode.FETCH_SESSION_ID_NOT_FOUND };
     const { id, partitions } = session;
-    return { sessionId: partitions.size === 0 ? noSession : id, isIncremental: true, partitions };
+    return { sessionId: partitions.size === 0 ? noSession : id, isIncremental: true, isKept: partitions.size > 0, partitions };
   }
 
-  #planFull(request: FetchRequest, usesTopicIds: boolean, owner: string): FetchPlan {
+  #planNewSession(request: FetchRequest, usesTopicIds: boolean, owner: string): FetchPlan {
     const partitions = new FetchPartitions();
-    const weight = updatePartitions(
-      partitions,
-      request,
-      request.sessionEpoch === finalEpoch ? keysWithin(request) : partitionKey,
-    );
-    const isWanted = request.sessionEpoch === initialEpoch && partitions.size > 0;
-    const session = isWanted ? this.#create({ partitions, usesTopicIds, owner }, weight) : null;
-    return { sessionId: session?.id ?? noSession, isIncremental: false, partitions };
+    const weight = updatePartitions(partitions, request);
+    const session = partitions.size > 0 ? this.#create({ partitions, usesTopicIds, owner }, weight) : null;
+    return { sessionId: session?.id ?? noSession, isIncremental: false, isKept: session !== null, partitions };
+  }
+
+  #planWithoutSession(request: FetchRequest, usesTopicIds: boolean, connection: FetchConnection): FetchPlan {
+    const { owner } = connection;
+    const last = this.#hidden.get(connection);
+    const isCached = last !== undefined && this.#sessions.get(last.session.id) === last.session;
+    if (isCached && last.session.owner === owner && tryRepeat(last, request)) {
+      this.#touch(last.session);
+      return { sessionId: noSession, isIncremental: false, isKept: true, partitions: last.session.partitions };
+    }
+    if (isCached) this.#remove(last.session);
+    const partitions = new FetchPartitions();
+    const keyOf = keysWithin(request);
+    const weight = updatePartitions(partitions, request, keyOf);
+    const isWide = partitions.size >= widePartitions || buggify('broker: narrow fetch gets a hidden session');
+    // Leave half of the cache to the clients that ask for a session.
+    const hasRoom =
+      2 * (this.#partitions.used + weight) <= this.#partitions.capacity && 2 * this.#slots.used < this.#slots.capacity;
+    const session = isWide && hasRoom && !connection.isClosed ? this.#create({ partitions, usesTopicIds, owner }, weight) : null;
+    if (session !== null) {
+      this.#hidden.set(connection, { session, keyOf });
+      if (last === undefined) connection.addCloseListener(() => this.#remove(this.#hidden.get(connection)?.session));
+    }
+    return { sessionId: noSession, isIncremental: false, isKept: session !== null, partitions };
   }
 
   #create(fields: Pick<Session, 'partitions' | 'usesTopicIds' | 'owner'>, weight: number): Session | null {
@@ -167,17 +205,19 @@ function partitionKey(topic: { topic: string; topicId: string }, partition: numb
   return `${topic.topicId}/${topic.topic}/${partition}`;
 }
 
+type RequestedPartition = FetchRequest['topics'][number]['partitions'][number];
 type KeyOf = (topic: FetchRequest['topics'][number], partition: number) => PartitionKey;
 
-/** Returns keys that are valid for one request only. They are numbers, because building thousands of strings is slow. */
-function keysWithin({ topics }: FetchRequest): KeyOf {
+/** Returns keys that are unique only among the request's topics. They are numbers, because building strings is slow. */
+function keysWithin(request: FetchRequest): KeyOf {
+  const topicCount = request.topics.length;
   const indexes = new Map<string, number>();
   return ({ topic, topicId }, partition) => {
     // A request has either names or ids.
     const nameOrId = topic === '' ? topicId : topic;
     let index = indexes.get(nameOrId);
     if (index === undefined) indexes.set(nameOrId, (index = indexes.size));
-    return partition * topics.length + index;
+    return partition * topicCount + index;
   };
 }
 
@@ -197,15 +237,43 @@ function updatePartitions(partitions: FetchPartitions, request: FetchRequest, ke
         known = partitions.add(key, topic, partition.partition);
         growth += weightOf(topic);
       }
-      known.currentLeaderEpoch = partition.currentLeaderEpoch;
-      known.fetchOffset = partition.fetchOffset;
-      known.lastFetchedEpoch = partition.lastFetchedEpoch;
-      known.maxBytes = partition.partitionMaxBytes;
-      partitions.activate(known);
+      updatePosition(partitions, known, partition);
     }
   }
   partitions.beginFetch();
   return growth;
+}
+
+/**
+ * Applies a request that names the same partitions as the session, in any order, and activates those whose position has changed.
+ * Returns false for any other request, after which the session must not be used.
+ */
+function tryRepeat({ session: { partitions }, keyOf }: HiddenSession, request: FetchRequest): boolean {
+  const requested: TrackedPartition[] = [];
+  for (const topic of request.topics) {
+    for (const partition of topic.partitions) {
+      const known = partitions.get(keyOf(topic, partition.partition));
+      if (known?.partition !== partition.partition || known.topicId !== topic.topicId || known.topic !== topic.topic)
+        return false;
+      requested.push(known);
+      const isSame =
+        known.fetchOffset === partition.fetchOffset &&
+        known.currentLeaderEpoch === partition.currentLeaderEpoch &&
+        known.lastFetchedEpoch === partition.lastFetchedEpoch &&
+        known.maxBytes === partition.partitionMaxBytes;
+      if (!isSame) updatePosition(partitions, known, partition);
+    }
+  }
+  partitions.beginFetch();
+  return partitions.tryRepeat(requested);
+}
+
+function updatePosition(partitions: FetchPartitions, known: TrackedPartition, requested: RequestedPartition): void {
+  known.currentLeaderEpoch = requested.currentLeaderEpoch;
+  known.fetchOffset = requested.fetchOffset;
+  known.lastFetchedEpoch = requested.lastFetchedEpoch;
+  known.maxBytes = requested.partitionMaxBytes;
+  partitions.activate(known);
 }
 
 /** Removes the request's forgotten partitions, and returns their weight. */
