@@ -139,7 +139,7 @@ test('a fetch without a session reads only the changed partition when it wakes, 
   assert.equal(broker.hasIdleReaders(), false);
 });
 
-test("a connection's next fetch of the same partitions reads only those that have changed, and follows its own order", async () => {
+test("a connection's next fetch of the same partitions reads only the changed ones, and follows its own order", async () => {
   const broker = wideBroker();
   await broker.fetch(requestOf(all, { maxWaitMs: 0 }));
   broker.append(9);

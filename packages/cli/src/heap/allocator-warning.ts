@@ -12,7 +12,7 @@ const maxSmallBytes = 512 * 1024 * 1024;
 export function allocatorWarnings(memoryBytes: number, { platform, env }: Pick<NodeJS.Process, 'platform' | 'env'>): string[] {
   if (platform !== 'linux' || memoryBytes > maxSmallBytes || env['MALLOC_MMAP_THRESHOLD_'] !== undefined) return [];
   return [
-    `this broker has only ${formatAmount(memoryBytes, 'bytes')}, and may run out of memory if the allocator keeps freed buffers. ` +
-      'Start it with the environment variable MALLOC_MMAP_THRESHOLD_=131072',
+    `this broker has only ${formatAmount(memoryBytes, 'bytes')}, and may run out of memory if the allocator keeps ` +
+      'freed buffers. Start it with the environment variable MALLOC_MMAP_THRESHOLD_=131072',
   ];
 }

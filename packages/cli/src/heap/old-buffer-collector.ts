@@ -2,8 +2,7 @@
  * Triggers full garbage collections when dead buffers threaten to exhaust a small broker's memory.
  *
  * Requests and responses that wait for a second survive minor collections, so only a full one frees their buffers. V8 starts that
- * after 64 MB or more of growth, whatever the process's memory limit. The allocator also keeps most of the memory that it has once
- * handed out, so the peak is what counts. A broker with 1 GiB or more never needs these collections.
+ * after 64 MB or more of growth, whatever the process's memory limit. That is soon enough for a broker with 1 GiB or more.
  */
 import { getHeapStatistics } from 'node:v8';
 

@@ -6,8 +6,8 @@
  * the cache is full, it evicts the least recently used session if that has been idle long enough, or a session of a user above
  * their fair share. Otherwise the new consumer fetches without a session, which always works.
  *
- * librdkafka and kafkajs use no sessions, and name all their partitions in every fetch. If those are many, the broker keeps them in
- * a session that the client never learns of, so that the connection's next fetch does not read the idle ones again.
+ * librdkafka and kafkajs use no sessions, and name all their partitions in every fetch. If those are many, the broker keeps them
+ * in a session that the client never learns of, so that the connection's next fetch does not read the idle ones again.
  */
 import { buggify, FairBudget, Ledger, type Clock, type Lease, type Randomness } from '@jackdaw/base';
 import { ErrorCode, longNameBytes, type FetchRequest } from '@jackdaw/protocol';
