@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
 spec:
   maxUnavailable: 1
   selector:
@@ -26,7 +26,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
 automountServiceAccountToken: false
 
 ---
@@ -38,7 +38,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
 data:
   server.properties: |
     admin.host=0.0.0.0
@@ -194,7 +194,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
 spec:
   selector:
     app.kubernetes.io/name: jackdaw
@@ -213,7 +213,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -234,7 +234,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
 spec:
   serviceName: jackdaw-brokers
   replicas: 3
@@ -294,7 +294,7 @@ spec:
               app.kubernetes.io/instance: "jackdaw"
       containers:
         - name: broker
-          image: jackdaw:0.7.0
+          image: jackdaw:0.8.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
