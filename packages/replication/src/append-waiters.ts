@@ -34,8 +34,11 @@ class Entry implements AppendWaiter {
   }
 }
 
+/** Shared by all empty queues, and never changed. */
+const noEntries: Entry[] = [];
+
 export class AppendWaiters {
-  #entries: Entry[] = [];
+  #entries = noEntries;
   #head = 0;
 
   get size(): number {
@@ -47,7 +50,9 @@ export class AppendWaiters {
     const entry = new Entry(requiredOffset, complete);
     let index = this.#entries.length;
     while (index > this.#head && (this.#entries[index - 1] as Entry).requiredOffset > requiredOffset) index--;
-    if (index === this.#entries.length) this.#entries.push(entry);
+    // An idle queue's array may be in the old generation, where it would keep the entry alive until a full collection.
+    if (this.size === 0) this.#replace([entry]);
+    else if (index === this.#entries.length) this.#entries.push(entry);
     else {
       sometimes('replication: repeated batch waits for an older offset');
       this.#entries.splice(index, 0, entry);
@@ -62,13 +67,8 @@ export class AppendWaiters {
       this.#head++;
       finish(entry, error);
     }
-    if (this.#head === this.#entries.length) {
-      this.#entries = [];
-      this.#head = 0;
-    } else if (this.#head > 1024 && this.#head * 2 > this.#entries.length) {
-      this.#entries = this.#entries.slice(this.#head);
-      this.#head = 0;
-    }
+    if (this.size === 0) this.#replace(noEntries);
+    else if (this.#head > 1024 && this.#head > this.size) this.#replace(this.#entries.slice(this.#head));
   }
 
   /** Moves all waiters from `others` into this queue, which must be empty. */
@@ -76,15 +76,18 @@ export class AppendWaiters {
     assert(this.size === 0, 'waiters are taken over before there are new ones');
     this.#entries = others.#entries;
     this.#head = others.#head;
-    others.#entries = [];
-    others.#head = 0;
+    others.#replace(noEntries);
   }
 
   failAll(error: ErrorCode): void {
     const entries = this.#entries.slice(this.#head);
-    this.#entries = [];
-    this.#head = 0;
+    this.#replace(noEntries);
     for (const entry of entries) finish(entry, error);
+  }
+
+  #replace(entries: Entry[]): void {
+    this.#entries = entries;
+    this.#head = 0;
   }
 }
 

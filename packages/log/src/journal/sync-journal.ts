@@ -5,7 +5,7 @@
  * ("settled"), after which that file can be reused. `journal-pacing.ts` sets the file size and the pace. After an unclean
  * shutdown, startup replays the journal into the logs (`restore-logs.ts`). A clean shutdown syncs all logs and removes it.
  */
-import { assert, buggify, sometimes, type BytePosition, type Clock, type Offset } from '@jackdaw/base';
+import { assert, buggify, sometimes, YoungMap, YoungSet, type BytePosition, type Clock, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import { journalFiles } from '../files/file-names.ts';
 import { isTransientError, StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
@@ -108,9 +108,9 @@ export class SyncJournal<Log extends Journaled> {
    */
   readonly #lastNumbers = new Map<string, number>();
   /** The pending control entries (settled or truncated) for the next frame, keyed by log name. */
-  readonly #pendingUpdates = new Map<string, LogUpdate>();
+  readonly #pendingUpdates = new YoungMap<string, LogUpdate>();
   /** The log names whose control entries are in the frame that is being synced. */
-  readonly #syncingUpdates = new Set<string>();
+  readonly #syncingUpdates = new YoungSet<string>();
   /** The number of unsettled logs in the other file when it became full. */
   #logsToSettle = 0;
 

@@ -38,7 +38,8 @@ interface OpenVerification extends Verification {
 }
 
 export class Verifications {
-  readonly #open = new NumberMap<OpenVerification>();
+  /** Null while it would be empty. A map that outlived its entries would leave garbage for a full collection. */
+  #open: NumberMap<OpenVerification> | null = null;
   #memory: ProducerMemory | null;
 
   constructor(memory: ProducerMemory | null) {
@@ -46,11 +47,11 @@ export class Verifications {
   }
 
   get size(): number {
-    return this.#open.size;
+    return this.#open?.size ?? 0;
   }
 
   begin({ producerId, producerEpoch, baseSequence, supportsEpochBump, owner }: VerificationAttempt, nowMs: number): Verification {
-    const known = this.#open.get(producerId);
+    const known = this.#open?.get(producerId);
     if (known !== undefined && known.producerEpoch >= producerEpoch) {
       if (known.producerEpoch === producerEpoch) known.lowestSequence = Math.min(known.lowestSequence, baseSequence);
       known.attemptedMs = nowMs;
@@ -65,26 +66,27 @@ export class Verifications {
       ownerId: this.#memory?.charge(owner, bytesPerTransaction) ?? 0,
       attemptedMs: nowMs,
     };
-    this.#open.set(producerId, verification);
+    (this.#open ??= new NumberMap()).set(producerId, verification);
     return verification;
   }
 
   /** Invalidates the producer's verification, after one of its batches or markers has been appended. */
   end(producerId: number): void {
-    const verification = this.#open.get(producerId);
+    const verification = this.#open?.get(producerId);
     if (verification === undefined) return;
     verification.isOver = true;
-    this.#open.delete(producerId);
+    if (this.size === 1) this.#open = null;
+    else this.#open?.delete(producerId);
     this.#memory?.release(verification.ownerId, bytesPerTransaction);
   }
 
   removeIdle(nowMs: number): void {
-    for (const [producerId, { attemptedMs }] of this.#open) if (nowMs - attemptedMs >= maxIdleMs) this.end(producerId);
+    for (const [producerId, { attemptedMs }] of this.#open ?? []) if (nowMs - attemptedMs >= maxIdleMs) this.end(producerId);
   }
 
   /** Stops charging the memory of the pending verifications, because the log has been closed. */
   release(): void {
-    for (const { ownerId } of this.#open.values()) this.#memory?.release(ownerId, bytesPerTransaction);
+    for (const { ownerId } of this.#open?.values() ?? []) this.#memory?.release(ownerId, bytesPerTransaction);
     this.#memory = null;
   }
 }

@@ -9,7 +9,7 @@
  * librdkafka and kafkajs use no sessions, and name all their partitions in every fetch. If those are many, the broker keeps them
  * in a session that the client never learns of, so that the connection's next fetch does not read the idle ones again.
  */
-import { buggify, FairBudget, Ledger, type Clock, type Lease, type Randomness } from '@jackdaw/base';
+import { buggify, FairBudget, Ledger, YoungMap, type Clock, type Lease, type Randomness } from '@jackdaw/base';
 import { ErrorCode, longNameBytes, type FetchRequest } from '@jackdaw/protocol';
 import { FetchPartitions, widePartitions, type PartitionKey, type TrackedPartition } from './fetch-partitions.ts';
 
@@ -69,7 +69,7 @@ export class FetchSessions {
   readonly #slots: FairBudget;
   readonly #partitions: FairBudget;
   /** Ordered from least to most recently used. */
-  readonly #sessions = new Map<number, Session>();
+  readonly #sessions = new YoungMap<number, Session>();
   /** An entry's session may have been removed. */
   readonly #hidden = new WeakMap<FetchConnection, HiddenSession>();
 

@@ -2,13 +2,13 @@
  * The unfinished operations of one kind in one directory. Each running operation occupies a thread of libuv's pool, and a hung
  * disk never gives it back. So only a limited number run at a time, and the rest wait here in order.
  */
-import type { Clock } from '@jackdaw/base';
+import { YoungSet, type Clock } from '@jackdaw/base';
 
 export class DiskQueue {
   readonly #clock: Clock;
   readonly #maxRunning: number;
   /** The running and the waiting operations, oldest first. */
-  readonly #pending = new Set<{ readonly sinceMs: number }>();
+  readonly #pending = new YoungSet<{ readonly sinceMs: number }>();
   readonly #waiting: (() => void)[] = [];
   #running = 0;
   #finishedCount = 0;
