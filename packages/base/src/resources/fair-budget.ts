@@ -6,6 +6,7 @@
  * Every other request is denied at once, so that the caller can return an error or apply backpressure.
  */
 import { assert } from '../assert.ts';
+import { YoungMap } from '../young-collections.ts';
 import { ledgerOf, type Ledger } from './ledger.ts';
 
 /** The part of a budget that one request, session or stream holds. */
@@ -37,7 +38,7 @@ const always = (): boolean => true;
 export class FairBudget {
   readonly ledger: Ledger;
   /** Each owner's non-empty leases, oldest first. */
-  readonly #holdings = new Map<string, Set<Holding>>();
+  readonly #holdings = new YoungMap<string, Set<Holding>>();
 
   constructor(source: Ledger | number) {
     this.ledger = ledgerOf(source);

@@ -66,13 +66,13 @@ export class LogFlusher<Log extends Flushable> {
   /** The logs with small tails that are waiting for the next round, oldest first. */
   readonly #nextRound = new YoungSet<Log>();
   /** The logs that are waiting for an individual sync, oldest first. */
-  readonly #queue = new Set<Log>();
+  readonly #queue = new YoungSet<Log>();
   /** The queued logs that must sync their files even if their records become durable in another way. */
   readonly #dirty = new Set<Log>();
   /** The logs that have reached `maxJournaledBytes`. No request waits for them. */
   readonly #settleEarly = new Set<Log>();
   /** The logs that are syncing their own files. */
-  readonly #inFlight = new Set<Log>();
+  readonly #inFlight = new YoungSet<Log>();
   /** The number of syncs in progress for each kind of work. */
   readonly #running = { round: 0, queue: 0, settling: 0 };
   /** The log that was alone in the latest rounds, and the number of those rounds. */

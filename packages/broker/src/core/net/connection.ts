@@ -84,6 +84,8 @@ const maxAbandonedRequests = 8;
 /** How long a closing connection may be idle before its unread responses are dropped. */
 const closingGraceMs = 5_000;
 
+const noChunks: readonly Uint8Array[] = [];
+
 interface Slot {
   state: 'open' | 'ready' | 'skipped' | 'aborted';
   chunks: readonly Uint8Array[];
@@ -142,7 +144,7 @@ export class Connection {
   readonly #socket: ClientSocket;
   readonly #frames: FrameReader;
   /** The unwritten responses that have `releaseBuffers`. */
-  readonly #retainingSlots = new Set<Slot>();
+  readonly #retainingSlots = new YoungSet<Slot>();
   readonly #limits: ConnectionLimits;
   readonly #handler: ConnectionHandler;
   readonly #clock: Clock;
@@ -433,7 +435,7 @@ export class Connection {
 
   #openSlot({ length: frameBytes }: Buffer, mayOverlap: boolean): ResponseSlot {
     this.#openBytes += frameBytes;
-    const slot: Slot = { state: 'open', chunks: [], reason: '', mayOverlap, countedBytes: 0 };
+    const slot: Slot = { state: 'open', chunks: noChunks, reason: '', mayOverlap, countedBytes: 0 };
     this.#slots.push(slot);
     const settle = (state: Slot['state'], chunks: readonly Uint8Array[], reason: string): void => {
       if (slot.state !== 'open') return;
@@ -497,9 +499,8 @@ export class Connection {
     this.#limits.memory.add(bytes, this);
   }
 
-  #onWritten(slot: Slot): void {
-    const { chunks, countedBytes } = slot;
-    this.#releaseResponseMemory(countedBytes);
+  #onWritten(slot: Slot, chunks: readonly Uint8Array[]): void {
+    this.#releaseResponseMemory(slot.countedBytes);
     this.#releaseBuffers(slot);
     const { buffers } = this.#limits;
     if (buffers !== undefined) for (const chunk of chunks) buffers.giveBack(chunk);
@@ -519,12 +520,14 @@ export class Connection {
 
   #write(slot: Slot): void {
     const { chunks, countedBytes } = slot;
+    // The slot of a request that has waited is in the old generation, and would keep the buffers until a full collection.
+    slot.chunks = noChunks;
     this.#lastActivityMs = this.#clock.monotonicMs();
     this.#readyBytes -= countedBytes;
     const last = chunks.length - 1;
     for (const [i, chunk] of chunks.entries()) {
       this.#bytes.outgoing += chunk.length;
-      if (i === last && countedBytes > 0) this.#socket.write(chunk, () => this.#onWritten(slot));
+      if (i === last && countedBytes > 0) this.#socket.write(chunk, () => this.#onWritten(slot, chunks));
       else this.#socket.write(chunk);
     }
   }

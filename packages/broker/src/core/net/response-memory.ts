@@ -6,7 +6,7 @@
  * with large responses wait, except for users who hold little (`Quota`). While they wait, connections that have stopped reading
  * are closed, starting with the user who holds the most. A connection that keeps reading stays open, however slow it is.
  */
-import { limitTable, noOwner, Quota, RoundRobinQueue, type Ledger } from '@jackdaw/base';
+import { limitTable, noOwner, Quota, RoundRobinQueue, YoungMap, type Ledger } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
 import type { Platform } from '../../runtime/platform/platform.ts';
 import type { PoolClient } from './backpressure-pool.ts';
@@ -73,7 +73,7 @@ export class ResponseMemory {
   /** Each account's grants and unread responses. */
   readonly #ledger: Ledger;
   readonly #maxBatchBytes: () => number;
-  readonly #backlogs = new Map<PoolClient, Backlog>();
+  readonly #backlogs = new YoungMap<PoolClient, Backlog>();
   readonly #waiting = new RoundRobinQueue<string, Waiter>();
   /**
    * True if a request has resumed in this event-loop turn and its response is not counted yet. No other request resumes until it

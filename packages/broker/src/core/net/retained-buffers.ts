@@ -5,6 +5,7 @@
  * carried it, and a share fetch may send only a part of what it read. Until the client has read the response, the whole buffer
  * stays allocated. Each such buffer is counted once, for the connection that has referred to it the longest.
  */
+import { YoungMap } from '@jackdaw/base';
 import { isSmallPart } from '@jackdaw/log';
 import { referenceBytes } from '@jackdaw/protocol';
 import type { PoolClient } from './backpressure-pool.ts';
@@ -22,7 +23,7 @@ interface Holder {
 export class RetainedBuffers {
   readonly #memory: Memory;
   /** The holders of each buffer, oldest first. */
-  readonly #holders = new Map<ArrayBufferLike, Set<Holder>>();
+  readonly #holders = new YoungMap<ArrayBufferLike, Set<Holder>>();
 
   constructor(memory: Memory) {
     this.#memory = memory;

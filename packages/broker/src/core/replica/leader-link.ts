@@ -6,7 +6,7 @@
  * Positions are sent back as records become durable, batched per event-loop turn, and the leader computes the high watermark
  * from them (B1). The stream reconnects automatically while any partition is followed.
  */
-import { assert, rethrowIfAssertion, sometimes } from '@jackdaw/base';
+import { assert, rethrowIfAssertion, sometimes, YoungSet } from '@jackdaw/base';
 import { StorageError, type PartitionLog } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Clock, NodeId, Scheduler, Timer } from '@jackdaw/base';
@@ -98,7 +98,7 @@ export class LeaderLink {
   #elections: ElectionMessage[] = [];
   /** When the current stream last delivered a push. */
   #lastPushMs = Number.NEGATIVE_INFINITY;
-  readonly #moved = new Set<Fetch>();
+  readonly #moved = new YoungSet<Fetch>();
   #isFlushScheduled = false;
   #gatherTimer: Timer | undefined;
   #reconnectMs = firstRetryMs;
