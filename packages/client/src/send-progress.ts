@@ -26,9 +26,11 @@ export class SendProgress {
     const readMs = this.#clock.monotonicMs();
     if (this.#table === null || readMs - this.#table.readMs > maxTableAgeMs) this.#table = { readMs, queues: readSendQueues() };
     const inKernel = (await this.#table.queues).get(`${socket.localPort}/${socket.remotePort}`);
-    // Read Node's internal `writeQueueSize`, because the socket's public counters change only when a whole write has completed.
-    const { _handle: handle } = socket as { readonly _handle?: { readonly writeQueueSize?: number } | null };
-    return `${handle?.writeQueueSize}/${inKernel}`;
+    // Read Node's internal counters, because the socket's public ones change only when a whole write has completed.
+    const { _handle: handle } = socket as {
+      readonly _handle?: Partial<Record<'bytesWritten' | 'writeQueueSize', number>> | null;
+    };
+    return `${handle?.bytesWritten}/${handle?.writeQueueSize}/${inKernel}`;
   }
 }
 

@@ -6,6 +6,7 @@ import { createServer as createTlsServer } from 'node:https';
 import { limitTable } from '@jackdaw/base';
 import type { HttpTls } from '../security/broker-security.ts';
 import { paceHandshakes } from '../security/handshake-pacing.ts';
+import { sliceWrites } from '../security/sliced-writes.ts';
 import { systemTurns } from '../../runtime/time/system-scheduler.ts';
 import { addressOf } from './http-connections.ts';
 import { HttpPipelining } from './http-pipelining.ts';
@@ -63,6 +64,7 @@ function newServer(tls: HttpTls | null, options: HttpOptions, listener: Listener
     listener,
   );
   paceHandshakes(server, handshakeTimeoutMs);
+  server.on('secureConnection', sliceWrites);
   tls.serve(server);
   return server;
 }

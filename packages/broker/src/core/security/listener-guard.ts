@@ -13,6 +13,7 @@ import type { Notices } from '../../runtime/logging/notices.ts';
 import { anonymous, userPrincipal, type Principal } from './principal.ts';
 import type { PrincipalMapping } from './principal-mapping.ts';
 import { SaslLogin, type LoginEvents, type SaslMechanism } from './sasl-login.ts';
+import { sliceWrites } from './sliced-writes.ts';
 import { dropSecured, type TlsAcceptor } from './tls-acceptor.ts';
 
 export interface ListenerGuardOptions {
@@ -111,6 +112,7 @@ export class ListenerGuard {
       onSecure: (secured) => {
         const principal = this.#principalOf(secured.getPeerX509Certificate()?.raw ?? null, client);
         if (principal === null) dropSecured(secured);
+        else sliceWrites(secured);
         done(principal === null ? null : { socket: secured, principal });
       },
     });
