@@ -49,7 +49,7 @@ async function askProbe(message: 'begin' | 'end'): Promise<Promotions> {
   return response[0] as Promotions;
 }
 
-/** Runs the work twice while a group reads the topic and commits, and measures the second run. The first fills the caches. */
+/** Runs the work while a group reads the topic and commits. The first two runs fill the caches and compile the code. */
 async function promotionsOf(t: TestContext, topic: string, work: () => Promise<void>): Promise<Promotions> {
   const consumer = new GroupConsumer(cluster, { groupId: topic, topics: [topic], isolationLevel: 'read_committed' });
   const finished = new AbortController();
@@ -58,6 +58,7 @@ async function promotionsOf(t: TestContext, topic: string, work: () => Promise<v
     await consumer.close();
   };
   const measure = async (): Promise<Promotions> => {
+    await work();
     await work();
     await askProbe('begin');
     await work();

@@ -116,7 +116,7 @@ function validateCommit(state: ShardState, { request, context }: CommitCall, acc
     if (generationId < 0) return ErrorCode.NONE;
     return apiVersion >= groupIdNotFoundVersion ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
   }
-  return group.acceptCommit({ ...request, apiVersion, isTransactional: false, partitions: () => partitionsOf(accepted) });
+  return group.acceptCommit({ apiVersion, isTransactional: false, partitions: () => partitionsOf(accepted), ...request });
 }
 
 function partitionsOf(accepted: readonly Accepted[]): CommittedPartition[] {

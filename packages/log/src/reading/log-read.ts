@@ -114,7 +114,7 @@ function withAborted(log: ReadableLog, options: ReadOptions, result: ReadResult)
   if (options.withAborted !== true || result.kind !== 'data') return result;
   const { fetchOffset } = options;
   const aborted = abortedTransactions(log, { fetchOffset, upperBoundOffset: result.nextOffset });
-  return { ...result, aborted: aborted.length === 0 ? aborted : abortedListFor(result.chunks, aborted) };
+  return { aborted: aborted.length === 0 ? aborted : abortedListFor(result.chunks, aborted), ...result };
 }
 
 const noneAborted: readonly AbortedTransaction[] = [];

@@ -13,11 +13,11 @@ export type Requester = Pick<RequestContext, 'clientId' | 'clientHost' | 'versio
 
 export function coordinatorContext(broker: BrokerServices, context: Requester): CoordinatorContext {
   return {
-    ...broker.groups.now(),
     clientId: context.clientId,
     clientHost: context.clientHost,
     apiVersion: context.version,
     defersMatching: true,
+    ...broker.groups.now(),
   };
 }
 

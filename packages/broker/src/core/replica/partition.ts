@@ -215,7 +215,7 @@ export class Partition {
       return { kind: 'error', error: ErrorCode.NOT_LEADER_OR_FOLLOWER, message: `the leader epoch of ${this.name} has changed` };
     }
     const { clock } = this.#host;
-    const result = log.appendAsLeader(batches, { ...options, leaderEpoch: leader.leaderEpoch, nowMs: clock.wallMs() });
+    const result = log.appendAsLeader(batches, { leaderEpoch: leader.leaderEpoch, nowMs: clock.wallMs(), ...options });
     if (result.kind === 'appended') this.#onAppended(leader, batches.length);
     return result;
   }

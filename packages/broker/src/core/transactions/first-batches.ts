@@ -69,7 +69,7 @@ export class FirstBatches {
     const again: Head[] = [];
     let errors: readonly ErrorCode[] = [];
     try {
-      errors = await verifyTransaction(broker, { ...transaction, producerId, producerEpoch, partitions });
+      errors = await verifyTransaction(broker, { producerId, producerEpoch, partitions, ...transaction });
     } finally {
       for (const [index, { batch, verification }] of heads.entries()) {
         const errorCode = errors[index] ?? ErrorCode.UNKNOWN_SERVER_ERROR;

@@ -93,7 +93,7 @@ function writeMarker(
   const appendError = leaderPartition.leader.checkAppend(-1);
   if (appendError !== ErrorCode.NONE) return appendError;
   const { transactionVersion, ...end } = endOf(marker);
-  const batch = encodeEndTxnMarker({ ...end, timestamp: broker.clock.wallMs() });
+  const batch = encodeEndTxnMarker({ timestamp: broker.clock.wallMs(), ...end });
   const result = leaderPartition.replica.append(leaderPartition.leader, batch, { origin: 'coordinator', transactionVersion });
   return result.kind === 'error' ? result.error : { leader: leaderPartition.leader, endOffset: result.lastOffset + 1 };
 }
