@@ -30,7 +30,7 @@ export class SendProgress {
     const { _handle: handle } = socket as {
       readonly _handle?: Partial<Record<'bytesWritten' | 'writeQueueSize', number>> | null;
     };
-    return `${handle?.bytesWritten}/${handle?.writeQueueSize}/${inKernel}`;
+    return `${handle?.writeQueueSize}/${handle?.bytesWritten}/${inKernel}`;
   }
 }
 

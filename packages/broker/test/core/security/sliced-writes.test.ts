@@ -1,3 +1,4 @@
+/** Tests how large writes are cut into slices for TLS. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
