@@ -397,6 +397,8 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     }
     const { kind, ...fields } = event;
     const line = `group: ${kind.replaceAll('-', ' ')}`;
+    // Every coordinator partition on this broker reports the same stall.
+    if (kind === 'clock-stalled' && !this.#shouldLog(line)) return;
     const isRoutine = kind === 'offsets-committed' || kind === 'group-removed' || kind === 'offsets-expired';
     const isBad = kind === 'append-failed' || kind === 'clock-stalled' || kind === 'limit-reached' || kind === 'member-expired';
     const named = { ...fields, coordinatorPartition: partition };

@@ -54,6 +54,15 @@ test('a connection that is closed to free memory is logged as a warning, once pe
   ]);
 });
 
+test('a stall that all group coordinator partitions notice is logged once', () => {
+  const { log, lines, clock } = fixture();
+  for (let partition = 0; partition < 50; partition++) log.onGroup({ kind: 'clock-stalled', latenessMs: 900 }, partition);
+  assert.deepEqual(lines, [{ latenessMs: 900, coordinatorPartition: 0, message: 'group: clock stalled' }]);
+  clock.advance(5_000);
+  log.onGroup({ kind: 'clock-stalled', latenessMs: 700 }, 0);
+  assert.equal(lines.length, 2);
+});
+
 test('noticeable event-loop stalls are logged once per five seconds for each cause', () => {
   const { log, lines, clock } = fixture();
   const stall = { work: 'GET /metrics', heldMs: 150.4, computingMs: 100, garbageMs: 20, diskMs: 0, waitingMs: 30.4 };
