@@ -1,6 +1,6 @@
 /**
  * The file system as one log sees it while it is loaded at startup. A broker may have ten thousand logs, and the steps of loading
- * each look for the same files and read the same few batches. This class answers them from one listing and one read.
+ * each look for the same files and read the same few batches. This class serves them from one listing and one read.
  *
  * The first change to any file ends that, and so does `forget`. Every call then goes straight to the disk.
  */

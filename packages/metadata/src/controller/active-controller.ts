@@ -251,13 +251,13 @@ export class ActiveController {
       this.#inProgress.sidelining = relieveSidelinedBrokers(this.#image, this.#context(moment, newestVersion));
     }
     // Count the examined partitions, not the records, because an election that has to wait takes as long as one that succeeds.
-    let budget = changesInDecision();
+    let remaining = changesInDecision();
     for (const kind of ['fencing', 'elections', 'sidelining'] as const) {
       for (let step = this.#inProgress[kind]?.next(); step?.done === false; step = this.#inProgress[kind]?.next()) {
         const { value } = step;
         decide(() => value);
-        budget -= value.examined ?? value.records.length;
-        if (budget <= 0) return true;
+        remaining -= value.examined ?? value.records.length;
+        if (remaining <= 0) return true;
       }
       this.#inProgress[kind] = null;
     }
