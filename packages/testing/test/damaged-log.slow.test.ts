@@ -76,6 +76,17 @@ test('B3: a corrupt batch found during crash recovery is truncated and refetched
   assert.deepEqual(segment(damaged, 'recovered'), segment(damaged === 1 ? 2 : 1, 'recovered'));
 });
 
+test('B3: a corrupt batch in a small log is found at a clean start, and refetched', async () => {
+  await produceBatches('small', 3, shortValues);
+  const damaged = await cluster.waitForLeader('small', 0);
+  await cluster.broker(damaged).stop();
+  damage(damaged, 'small');
+  await cluster.broker(damaged).start();
+  await cluster.waitForIsr('small', 3);
+  assert.deepEqual(segment(damaged, 'small'), segment(damaged === 1 ? 2 : 1, 'small'));
+  assert.deepEqual(await valuesOf('small'), shortValues);
+});
+
 test('B3: the only replica of a partition remains leader and loses only the corrupt batch', async () => {
   await produceBatches('single', 1);
   const damaged = await cluster.waitForLeader('single', 0);
@@ -89,14 +100,16 @@ test('B3: the only replica of a partition remains leader and loses only the corr
   await cluster.produce('single', [{ partition: 0, value: 'still written' }]);
 });
 
-const expectedValues = Array.from({ length: batchCount * recordsPerBatch }, (_, i) => `value ${i}`);
+const shortValues = Array.from({ length: batchCount * recordsPerBatch }, (_, i) => `value ${i}`);
+/** These fill more than 64 KiB. A smaller log is checked at startup, so no read would meet its corrupt batch. */
+const expectedValues = shortValues.map((value) => value.padEnd(2_000, '.'));
 
 /** Creates the topic and produces each batch separately, so that the batch boundaries are known. */
-async function produceBatches(topic: string, replicationFactor: number): Promise<void> {
+async function produceBatches(topic: string, replicationFactor: number, allValues = expectedValues): Promise<void> {
   await cluster.createTopic(topic, { replicationFactor });
   await cluster.waitForIsr(topic, replicationFactor);
-  for (let start = 0; start < expectedValues.length; start += recordsPerBatch) {
-    const values = expectedValues.slice(start, start + recordsPerBatch);
+  for (let start = 0; start < allValues.length; start += recordsPerBatch) {
+    const values = allValues.slice(start, start + recordsPerBatch);
     await cluster.produce(
       topic,
       values.map((value) => ({ partition: 0, value })),
