@@ -37,6 +37,7 @@ async function metricLag(group: string): Promise<number> {
 
 test('partitions that no worker has fetched from count toward the lag everywhere', async () => {
   await createQueue(cluster, 'images', { partitions: 3 });
+  await cluster.createTopic('dlq.images.redrive');
   await cluster.createTopic('images.schedule', { configs: { 'jackdaw.schedule.enable': 'true' } });
   await cluster.produce(
     'images',
