@@ -10,8 +10,11 @@ import { dirname } from 'node:path';
 /** An opaque handle to an open file, valid only for the `Fs` that returned it. */
 export type FileHandle = number & { readonly __file?: 'FileHandle' };
 
-/** `read` opens an existing file read-only. `write` creates the file if needed. `exclusive` creates it and fails if it exists. */
-export type OpenMode = 'read' | 'write' | 'exclusive';
+/**
+ * `read` opens an existing file read-only. `write` creates the file if needed. `exclusive` creates it and fails if it exists.
+ * `direct` is like `read`, but `Fs.read` then bypasses the page cache where the platform allows it.
+ */
+export type OpenMode = 'read' | 'direct' | 'write' | 'exclusive';
 
 export interface FileStat {
   sizeBytes: number;

@@ -30,6 +30,8 @@ export class MemoryFile {
   /** The changes since the last sync, in order. */
   #changes: Change[] = [];
   #nextSequence = 0;
+  /** Where the device holds zeros whatever is written, until the file is truncated. */
+  #unwritten: { readonly start: number; readonly end: number } | null = null;
   /** The number of hard links to this file. */
   links = 0;
   modifiedMs: number;
@@ -63,6 +65,7 @@ export class MemoryFile {
 
   truncate(sizeBytes: number): void {
     this.#change({ kind: 'truncate', sizeBytes, sequence: this.#nextSequence });
+    if (this.#unwritten !== null) this.#unwritten = { ...this.#unwritten, end: Math.min(this.#unwritten.end, sizeBytes) };
   }
 
   #change(change: Change): void {
@@ -77,9 +80,21 @@ export class MemoryFile {
     return count;
   }
 
+  /** Turns the bytes that were read at `position` into what the device would hold if they were written again. */
+  clearUnwritten(bytes: Uint8Array, position: number): void {
+    if (this.#unwritten === null) return;
+    bytes.fill(0, Math.max(0, this.#unwritten.start - position), Math.max(0, this.#unwritten.end - position));
+  }
+
+  /** Keeps everything beyond the durable content off the device, as ext4 does after a failed write-back. */
+  markUnwritten(): void {
+    this.#unwritten = { start: Math.min(this.#unwritten?.start ?? Infinity, this.#durable.sizeBytes), end: this.sizeBytes };
+  }
+
   /** Completes a successful sync, making the changes before `sequence` durable. */
   sync(sequence: number): void {
     for (const change of this.#takeBefore(sequence)) apply(this.#durable, change);
+    this.clearUnwritten(this.durableBytes, 0);
   }
 
   /**
@@ -106,6 +121,7 @@ export class MemoryFile {
   crash(prng: Prng | null): void {
     if (prng !== null) for (const change of this.#changes) keepDropOrTear(this.#durable, change, prng);
     this.#changes = [];
+    this.#unwritten = null;
     this.#cached.bytes = this.durableBytes.slice();
     this.#cached.sizeBytes = this.#durable.sizeBytes;
   }

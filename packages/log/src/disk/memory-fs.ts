@@ -57,7 +57,7 @@ export class MemoryFs implements Fs {
   #nameChanges: NameChange[] = [];
   #nextNameSequence = 0;
   /** The open files. Handles are never reused, so a handle from before a crash stays invalid. */
-  readonly #open = new Map<FileHandle, { file: MemoryFile; path: string; isWritable: boolean }>();
+  readonly #open = new Map<FileHandle, { file: MemoryFile; path: string; isWritable: boolean; isDirect: boolean }>();
   #nextHandle = 1;
   #usedBytes = 0;
   /** The number of crashes so far. An operation started before a crash has no effect after it. */
@@ -76,6 +76,8 @@ export class MemoryFs implements Fs {
   failSyncAfter: number | null = null;
   /** The syncs of files whose paths match fail with EIO, as when a thin volume has no blocks left for them. */
   failSyncsOf: RegExp | null = null;
+  /** If true, what a failed sync would have appended cannot be written again in place, as on ext4. */
+  keepsBlocksUnwritten = false;
   /** Makes the next `truncate` fail. */
   failTruncate = false;
   /** Operations fail with EIO for as long as they are in this set. */
@@ -106,10 +108,11 @@ export class MemoryFs implements Fs {
     const existing = this.#names.get(path);
     if (existing === null) throw new StorageError('io', path, `is a directory: ${path}`);
     if (existing !== undefined && mode === 'exclusive') throw new StorageError('exists', path, `exists: ${path}`);
-    if (existing === undefined && mode === 'read') throw new StorageError('notFound', path, `no such file: ${path}`);
+    const isWritable = mode === 'write' || mode === 'exclusive';
+    if (existing === undefined && !isWritable) throw new StorageError('notFound', path, `no such file: ${path}`);
     const file = existing ?? this.#create(path);
     const handle = this.#nextHandle++;
-    this.#open.set(handle, { file, path, isWritable: mode !== 'read' });
+    this.#open.set(handle, { file, path, isWritable, isDirect: mode === 'direct' });
     return handle;
   }
 
@@ -157,7 +160,9 @@ export class MemoryFs implements Fs {
     const file = this.#file(handle);
     await this.#delay('read', this.#open.get(handle)?.path ?? '');
     this.#expectAlive(this.#open.get(handle)?.path ?? '');
-    return this.#read(file, target, position);
+    const count = this.#read(file, target, position);
+    if (this.#open.get(handle)?.isDirect === true) file.clearUnwritten(target.subarray(0, count), position);
+    return count;
   }
 
   #read(file: MemoryFile, target: Uint8Array, position: number): number {
@@ -208,6 +213,7 @@ export class MemoryFs implements Fs {
       this.#countSync();
     } catch (error) {
       file.failSync(sequence, this.#options.prng ?? null);
+      if (this.keepsBlocksUnwritten) file.markUnwritten();
       for (const [path, named] of this.#names.entries()) if (named === file) this.failedSyncs.push(path);
       throw error;
     }

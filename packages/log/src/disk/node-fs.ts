@@ -10,6 +10,7 @@
 import * as nodeFs from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessageOf } from '@jackdaw/base';
+import { readDirect } from './direct-read.ts';
 import {
   StorageError,
   type DiskSpace,
@@ -30,21 +31,25 @@ const maxBuffersPerWrite = 512;
 
 const openFlags: Record<OpenMode, number> = {
   read: nodeFs.constants.O_RDONLY,
+  direct: nodeFs.constants.O_RDONLY,
   write: nodeFs.constants.O_RDWR | nodeFs.constants.O_CREAT,
   exclusive: nodeFs.constants.O_RDWR | nodeFs.constants.O_CREAT | nodeFs.constants.O_EXCL,
 };
 
 export class NodeFs implements Fs {
   readonly #preallocation = new Preallocation();
+  readonly #directPaths = new Map<FileHandle, string>();
 
   open(path: string, mode: OpenMode): FileHandle {
     const file = attemptOnName(path, () => nodeFs.openSync(path, openFlags[mode], 0o644));
-    if (mode !== 'read') this.#preallocation.onOpen(file, path);
+    if (mode === 'direct') this.#directPaths.set(file, path);
+    else if (mode !== 'read') this.#preallocation.onOpen(file, path);
     return file;
   }
 
   close(file: FileHandle): void {
     this.#preallocation.onClose(file);
+    this.#directPaths.delete(file);
     attempt('', () => nodeFs.closeSync(file));
   }
 
@@ -72,12 +77,17 @@ export class NodeFs implements Fs {
   }
 
   read(file: FileHandle, target: Uint8Array, position: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      nodeFs.read(file, target, 0, target.length, position, (error, count) => {
-        if (error === null) resolve(count);
-        else reject(toStorageError('', error));
-      });
-    });
+    const path = this.#directPaths.get(file);
+    if (path === undefined) return readCached(file, target, position);
+    return readDirect(path, target, position).then(
+      (count) => count ?? readCached(file, target, position),
+      (error: unknown) => {
+        // ENOSPC comes from the write-back that precedes the read, so it is not transient (see `final-sync.ts`).
+        throw codeOf(error) === 'ENOSPC'
+          ? new StorageError('io', path, errorMessageOf(error), error)
+          : toStorageError(path, error);
+      },
+    );
   }
 
   truncate(file: FileHandle, sizeBytes: number): void {
@@ -180,6 +190,15 @@ export class NodeFs implements Fs {
   removeDirectory(path: string): void {
     if (this.stat(path) !== null) attemptOnName(dirname(path), () => nodeFs.rmdirSync(path));
   }
+}
+
+function readCached(file: FileHandle, target: Uint8Array, position: number): Promise<number> {
+  return new Promise((resolve, reject) => {
+    nodeFs.read(file, target, 0, target.length, position, (error, count) => {
+      if (error === null) resolve(count);
+      else reject(toStorageError('', error));
+    });
+  });
 }
 
 function attempt<T>(path: string, operation: () => T): T {

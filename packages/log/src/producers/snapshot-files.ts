@@ -9,6 +9,7 @@ import { type Offset, sometimes } from '@jackdaw/base';
 import { join } from 'node:path';
 import { syncOrFail, syncOrFailNow } from '../disk/final-sync.ts';
 import { readSmallRange, writeFully } from '../disk/fs.ts';
+import { rewriteFile } from '../recovery/rewrite-file.ts';
 import { offsetOfFileName, segmentFileName, snapshotSuffix } from '../files/file-names.ts';
 import type { PartitionDirectory } from '../files/partition-directory.ts';
 import { readProducerSnapshot, writeProducerSnapshot } from './producer-snapshot.ts';
@@ -99,18 +100,12 @@ export class SnapshotFiles {
 
   /**
    * Writes the first snapshot at or above the recovery point again, because its sync may have failed in the previous run (B9).
-   * Call this after recovery, which has deleted or recreated the later ones. Throws StorageError.
+   * Call this after recovery, which has deleted or recreated the later ones. Rejects with StorageError.
    */
-  rewriteInherited(recoveryPoint: Offset): void {
+  async rewriteInherited(recoveryPoint: Offset): Promise<void> {
     const offset = this.#offsets.find((one) => one >= recoveryPoint);
     if (offset === undefined || this.#unsynced.has(offset)) return;
-    const { fs } = this.#directory;
-    const file = fs.open(this.#pathOf(offset), 'write');
-    try {
-      writeFully(fs, file, [readSmallRange(fs, file, 0, fs.size(file))], 0);
-    } finally {
-      fs.close(file);
-    }
+    await rewriteFile(this.#directory.fs, this.#pathOf(offset), 0);
     this.#unsynced.add(offset);
   }
 

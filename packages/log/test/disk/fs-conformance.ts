@@ -35,6 +35,21 @@ function testContents(setUp: () => Fixture): void {
     fs.close(file);
   });
 
+  test('a direct read returns unsynced data at any position, and ends with the file', async () => {
+    const { fs, root } = setUp();
+    const content = Uint8Array.from({ length: 200_000 }, (_, i) => i % 251);
+    const file = fs.open(`${root}/a`, 'write');
+    writeFully(fs, file, [content], 0);
+    const direct = fs.open(`${root}/a`, 'direct');
+    for (const position of [0, 1, 65_535, 65_536, 150_001, 200_000, 300_000]) {
+      const target = new Uint8Array(70_001).subarray(1);
+      const count = await readFully(fs, direct, target, position);
+      assert.deepEqual(target.subarray(0, count), content.subarray(position, position + target.length));
+    }
+    fs.close(direct);
+    fs.close(file);
+  });
+
   test('truncating shortens a file and extends it with zeros', () => {
     const { fs, root } = setUp();
     const file = fs.open(`${root}/a`, 'write');

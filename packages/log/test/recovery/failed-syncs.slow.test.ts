@@ -21,8 +21,13 @@ function open(fs: Fs, logConfig = config): Promise<LogManager> {
   return openSeveral(fs, { directories: ['/one'] }, logConfig);
 }
 
-function newDisk(): MemoryFs {
+/** Only on ext4 does a rewrite in place fail to reach the device. */
+const fileSystems = ['XFS', 'ext4'] as const;
+type FileSystem = (typeof fileSystems)[number];
+
+function newDisk(fileSystem: FileSystem = 'ext4'): MemoryFs {
   const disk = new MemoryFs();
+  disk.keepsBlocksUnwritten = fileSystem === 'ext4';
   disk.makeDirectory('/one');
   disk.syncDirectoryNow('/');
   return disk;
@@ -67,10 +72,11 @@ async function expectAfterPowerCut(disk: MemoryFs, acknowledged: Acknowledged, l
 
 /** Calls `check` once for each sync of the workload, with a disk on which that sync has failed and the process has ended. */
 async function afterEachFailure(
+  fileSystem: FileSystem,
   check: (disk: MemoryFs, acknowledged: Acknowledged, label: string) => Promise<void>,
 ): Promise<void> {
   for (let failSyncAfter = 0; ; failSyncAfter++) {
-    const disk = newDisk();
+    const disk = newDisk(fileSystem);
     const acknowledged = await runWorkload(disk, failSyncAfter);
     if (disk.failSyncAfter !== null) return assert.ok(failSyncAfter > 40, `the workload has only ${failSyncAfter} syncs`);
     disk.crash('processOnly', prng);
@@ -78,9 +84,9 @@ async function afterEachFailure(
   }
 }
 
-for (const hasMarker of [true, false]) {
-  test(`records survive a failed sync, a restart and a power cut, ${hasMarker ? 'with' : 'without'} the marker`, () =>
-    afterEachFailure(async (disk, acknowledged, label) => {
+for (const [fileSystem, hasMarker] of fileSystems.flatMap((one) => [[one, true] as const, [one, false] as const])) {
+  test(`records survive a failed sync on ${fileSystem}, a restart and a power cut, ${hasMarker ? 'with' : 'without'} the marker`, () =>
+    afterEachFailure(fileSystem, async (disk, acknowledged, label) => {
       if (!hasMarker) disk.unlink(`/one/${failureMarkerFile}`);
       const restarted = await open(disk.mount());
       assert.equal(disk.stat(`/one/${failureMarkerFile}`), null);
@@ -149,6 +155,17 @@ test('the journal is kept if a sync fails again during the recovery', async () =
     await expectAfterPowerCut(disk, acknowledged, `sync ${failSyncAfter} of the recovery fails`);
   }
   assert.ok(refusals > 3);
+});
+
+test('a copy that does not fit fails the start with a remedy, and loses nothing', async () => {
+  const { disk, acknowledged } = await failSettling();
+  const mount = disk.mount();
+  const openFile: Fs['open'] = (path, mode) => {
+    if (path.endsWith('.cleaned')) throw new StorageError('noSpace', path, 'ENOSPC: no space left on device');
+    return mount.open(path, mode);
+  };
+  await assert.rejects(open(overriding(disk, { open: openFile })), /must be copied .* ENOSPC.* unmount and mount/);
+  await expectAfterPowerCut(disk, acknowledged, 'after a new mount');
 });
 
 test('a restart rewrites only the records above the high watermark checkpoint, and none after a clean shutdown', async () => {
