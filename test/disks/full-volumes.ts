@@ -50,8 +50,9 @@ async function fillWithRecords(run: VolumeRun): Promise<Metrics> {
   const volume = run.volumeOf(victim);
   const { dataDir } = cluster.layoutOf(victim);
   await createProbeTopic(cluster);
-  const roomBytes = volume.freeBytes;
+  const unusedBytes = volume.freeBytes + volume.withheldBytes;
   const writtenBytes = await produceUntilRejected(run, victim);
+  const roomBytes = unusedBytes - volume.withheldBytes;
   const usedPercent = Math.round((100 * writtenBytes) / roomBytes);
   assert(
     writtenBytes >= minUsedShare * roomBytes,

@@ -60,8 +60,10 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
   await sleep(loadMs);
   // While the brokers are paused, every replica's write-back fails before one of them can stop and leave the ISR.
   for (const nodeId of nodeIds) cluster.pause(nodeId);
+  // List the segments first, because btrfs may refuse to read a directory after a failed write.
+  const segments = nodeIds.map((nodeId) => segmentsIn(cluster.layoutOf(nodeId).dataDir));
   pool.exhaust();
-  const failures = nodeIds.map((nodeId) => writeBackSegments(cluster.layoutOf(nodeId).dataDir));
+  const failures = segments.map(writeBack);
   for (const nodeId of nodeIds) cluster.allowEnd(nodeId, true);
   for (const nodeId of nodeIds) cluster.resume(nodeId);
   assert(!failures.includes(0), `the write-back did not fail on every volume: ${failures.join(', ')} segments failed`);
@@ -97,8 +99,8 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
 }
 
 /** Makes the kernel write the segments back now, instead of within 30 seconds. Returns the number of those that failed. */
-function writeBackSegments(dataDir: string): number {
-  return segmentsIn(dataDir).filter((path) => !canSync(path)).length;
+function writeBack(segments: readonly string[]): number {
+  return segments.filter((path) => !canSync(path)).length;
 }
 
 function segmentsIn(dataDir: string): string[] {

@@ -134,8 +134,10 @@ export class Volume {
 
   /** A thin volume keeps the blocks of its file system's own structures, so that only new data finds the pool exhausted. */
   create(isThin: boolean): void {
-    run(isThin ? 'fallocate' : 'truncate', isThin ? '--length' : '--size', `${volumeMiB}M`, this.#image);
+    run('truncate', '--size', `${volumeMiB}M`, this.#image);
     run(`mkfs.${this.#fileSystem}`, '-q', ...mkfsOptions[this.#fileSystem], this.#image);
+    // Allocate after `mkfs`, which zeroes ext4's journal by punching a hole. A failed journal makes the volume read-only.
+    if (isThin) run('fallocate', '--length', `${volumeMiB}M`, this.#image);
     this.#mount();
     if (isThin) run('fstrim', this.path);
   }
@@ -143,6 +145,12 @@ export class Volume {
   get freeBytes(): number {
     const { bavail, bsize } = statfsSync(this.path);
     return bavail * bsize;
+  }
+
+  /** The free space that data cannot use. It grows by a quarter of the volume when btrfs allocates a chunk for metadata. */
+  get withheldBytes(): number {
+    const { bfree, bavail, bsize } = statfsSync(this.path);
+    return (bfree - bavail) * bsize;
   }
 
   /** Unmounts and mounts the volume, which drops its page cache. No process may have a file open. */
