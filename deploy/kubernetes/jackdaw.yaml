@@ -178,7 +178,7 @@ data:
   installed.sh: |
     installed_replicas=3
     installed_voters=3
-    installed_pods=pods-381fc0aea501
+    installed_pods=pods-c9151dc27d59
     installed_separate_nodes=false
     installed_restore_mode=false
     installed_links=none
