@@ -35,12 +35,13 @@ await tryFeatures({
   },
   restart: async () => {
     // Wait for both offset commits before killing the worker. Otherwise duplicate lines would be legitimate.
-    await untilCommitted('source');
-    await untilCommitted('sink');
+    await untilCommitted('source', 'position', 'one\ntwo\n'.length);
+    await untilCommitted('sink', 'kafka_offset', 2);
     await worker.kill();
     appendFileSync(source, 'three\n');
     worker.start();
-    await until('the next line, and it alone', () => linesOf(sink) === 'one\ntwo\nthree\n');
+    await until('the next line', () => linesOf(sink).includes('three\n'));
+    deepEqual(linesOf(sink), 'one\ntwo\nthree\n');
   },
   'exactly-once': copyExactlyOnce,
 });
@@ -155,13 +156,15 @@ async function create(name: string, config: Readonly<Record<string, string>>): P
 }
 
 /**
- * Waits until the connector has committed offsets. The offsets endpoint exists only since Kafka 3.5; older workers rely on the
- * commit interval having passed.
+ * Waits until the connector has committed offsets whose `field` adds up to `total`. The offsets endpoint exists only since Kafka
+ * 3.5; older workers rely on the commit interval having passed.
  */
-async function untilCommitted(name: string): Promise<void> {
+async function untilCommitted(name: string, field: string, total: number): Promise<void> {
   await until(`the offsets of the ${name}`, async () => {
     const response = await fetch(`${address}/connectors/${name}/offsets`);
-    return response.status === 404 || ((await response.json()) as { offsets: unknown[] }).offsets.length > 0;
+    if (response.status === 404) return true;
+    const { offsets } = (await response.json()) as { offsets: { offset: Record<string, number> }[] };
+    return offsets.reduce((sum, { offset }) => sum + (offset[field] ?? 0), 0) === total;
   });
 }
 
