@@ -12,6 +12,7 @@ import type { VolumeFault, VolumeRun } from './volume-row.ts';
 const failureMarker = '.jackdaw-failed';
 /** Long enough for each partition's unsynced records to need a block of their own. */
 const loadMs = 3_000;
+const maxStartsEach = 2;
 const exitTimeoutMs = 30_000;
 const restartTimeoutMs = 90_000;
 
@@ -63,10 +64,11 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
   // List the segments first, because btrfs may refuse to read a directory after a failed write.
   const segments = nodeIds.map((nodeId) => segmentsIn(cluster.layoutOf(nodeId).dataDir));
   pool.exhaust();
-  const failures = segments.map(writeBack);
+  // The kernel remembers a failure until a sync of that file reports it, so the restarted brokers meet many of them.
+  const failures = nodeIds.map((nodeId, i) => !volumeOf(nodeId).writeBack() || !(segments[i] ?? []).every(canSync));
   for (const nodeId of nodeIds) cluster.allowEnd(nodeId, true);
   for (const nodeId of nodeIds) cluster.resume(nodeId);
-  assert(!failures.includes(0), `the write-back did not fail on every volume: ${failures.join(', ')} segments failed`);
+  assert(!failures.includes(false), `the write-back did not fail on every volume: ${failures.join(', ')}`);
   const hasExited = (nodeId: number): boolean => !cluster.isRunning(nodeId);
   await until('every broker stops', () => nodeIds.every(hasExited), { timeoutMs: exitTimeoutMs });
   pool.replenish();
@@ -78,7 +80,7 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
   let remounted = 0;
   const markers = nodeIds.map((nodeId) => join(cluster.layoutOf(nodeId).dataDir, failureMarker));
   const marked = markers.filter((path) => existsSync(path)).length;
-  // A start may fail on an error that no process has seen yet. A service manager would start the broker again.
+  // A start may fail if the file system turns read-only only then. A service manager would start the broker again.
   let starts = 0;
   const isServing = async (): Promise<true> => {
     for (const nodeId of nodeIds.filter(hasExited)) {
@@ -95,12 +97,8 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
   };
   await retryUntil('the brokers serve again', isServing, { timeoutMs: restartTimeoutMs });
   for (const nodeId of nodeIds) cluster.allowEnd(nodeId, false);
-  return { failedSegments: failures.reduce((sum, count) => sum + count), marked, remounted, starts };
-}
-
-/** Makes the kernel write the segments back now, instead of within 30 seconds. Returns the number of those that failed. */
-function writeBack(segments: readonly string[]): number {
-  return segments.filter((path) => !canSync(path)).length;
+  assert(starts <= maxStartsEach * nodeIds.length, `${nodeIds.length} brokers needed ${starts} starts`);
+  return { marked, remounted, starts };
 }
 
 function segmentsIn(dataDir: string): string[] {

@@ -5,7 +5,7 @@
  * that it has verified to be the root of this volume.
  */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import {
   closeSync,
@@ -171,6 +171,11 @@ export class Volume {
       closeSync(root);
     }
     assert(!this.isWritable(), `${this.path} still accepts writes after its shutdown`);
+  }
+
+  /** Makes the kernel write all dirty pages back now, instead of within 30 seconds. Returns false if that failed. */
+  writeBack(): boolean {
+    return spawnSync('sync', ['--file-system', this.path]).status === 0;
   }
 
   /** False once the file system has shut down, or has turned read-only. */

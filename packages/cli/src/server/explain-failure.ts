@@ -113,7 +113,7 @@ const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new
     { code: 'STORAGE', hint: 'close the program that has the file open, grant this user write access, or change log.dirs' },
   ],
   ['noDescriptors', { code: 'STORAGE', hint: descriptorsHint }],
-  ['io', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or move the data and change log.dirs' }],
+  ['io', { code: 'STORAGE', hint: 'check the disk and mount the volume again, or move the data and change log.dirs' }],
   [
     'notFound',
     { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or move the data and change log.dirs' },

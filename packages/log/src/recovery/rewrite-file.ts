@@ -12,11 +12,19 @@ import { cleanedSuffix } from '../files/file-names.ts';
 const chunkBytes = 1 << 20;
 
 /**
- * Rewrites the file from `start`. The caller must still sync it. `close` is called before the file is replaced, and must close
- * the caller's handle. Rejects with StorageError.
+ * Rewrites the file from `start`. The caller must still sync it. `close` must close the caller's handle, and is called if that
+ * handle would lead to a replaced file or report an old error. Rejects with StorageError.
  */
 export async function rewriteFile(fs: Fs, path: string, start: BytePosition, close?: () => void): Promise<void> {
-  if (await rewriteInPlace(fs, path, start)) return;
+  const isStored = await rewriteInPlace(fs, path, start).catch(async (error: unknown) => {
+    if (!(error instanceof StorageError) || error.kind !== 'io') throw error;
+    // Linux keeps a write-back error for each file until a sync has reported it, even in a later process. Discard it, since the
+    // data is about to be written again. If the disk is still failing, so does the second attempt.
+    close?.();
+    await withFile(fs, path, 'write', (file) => fs.dataSync(file).catch(() => undefined));
+    return rewriteInPlace(fs, path, start);
+  });
+  if (isStored) return;
   close?.();
   // Recovery removes a file with this suffix if a crash leaves it behind.
   const copyPath = path + cleanedSuffix;

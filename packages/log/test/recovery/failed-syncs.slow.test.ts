@@ -168,6 +168,34 @@ test('a copy that does not fit fails the start with a remedy, and loses nothing'
   await expectAfterPowerCut(disk, acknowledged, 'after a new mount');
 });
 
+test('a write-back error that the kernel has kept from the last run does not fail the start', async () => {
+  const { disk, acknowledged } = await failSettling();
+  const mount = disk.mount();
+  const reported = new Set<string>();
+  /** The handles that were opened while their file had an unreported error. Each of them reports it. */
+  const failing = new Map<number, string>();
+  const oldError = (file: number) => Promise.reject(new StorageError('io', failing.get(file) ?? '', 'ENOSPC: old error'));
+  const direct = new Set<number>();
+  const fs = overriding(disk, {
+    open: (path, mode) => {
+      const isFailing = disk.failedSyncs.includes(path) && !reported.has(path);
+      const file = mount.open(path, mode);
+      if (isFailing) failing.set(file, path);
+      if (mode === 'direct') direct.add(file);
+      return file;
+    },
+    read: (file, target, at) => (direct.has(file) && failing.has(file) ? oldError(file) : mount.read(file, target, at)),
+    dataSync: (file) => {
+      if (!failing.has(file)) return mount.dataSync(file);
+      reported.add(failing.get(file)!);
+      return oldError(file);
+    },
+  });
+  await (await open(fs)).shutdown({ brokerEpoch: 1 });
+  assert.equal(reported.size, 1);
+  await expectAfterPowerCut(disk, acknowledged, 'after the restart');
+});
+
 test('a restart rewrites only the records above the high watermark checkpoint, and none after a clean shutdown', async () => {
   const disk = newDisk();
   const large = { ...config, segmentBytes: 1 << 20 };
