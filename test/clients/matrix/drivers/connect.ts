@@ -19,6 +19,8 @@ const linesEach = 50;
 const source = join(workDirectory, 'source.txt');
 const sink = join(workDirectory, 'sink.txt');
 const topic = `${prefix}-lines`;
+/** Connect names a sink's consumer group after the connector, and other versions run on the same cluster at the same time. */
+const sinkName = `${prefix}-sink`;
 
 await tryFeatures({
   source: async () => {
@@ -30,13 +32,13 @@ await tryFeatures({
   },
   sink: async () => {
     const name = 'org.apache.kafka.connect.file.FileStreamSinkConnector';
-    await create('sink', { 'connector.class': name, file: sink, topics: topic, 'tasks.max': '1' });
+    await create(sinkName, { 'connector.class': name, file: sink, topics: topic, 'tasks.max': '1' });
     await until('the lines in the sink', () => linesOf(sink) === 'one\ntwo\n');
   },
   restart: async () => {
     // Wait for both offset commits before killing the worker. Otherwise duplicate lines would be legitimate.
     await untilCommitted('source', 'position', 'one\ntwo\n'.length);
-    await untilCommitted('sink', 'kafka_offset', 2);
+    await untilCommitted(sinkName, 'kafka_offset', 2);
     await worker.kill();
     appendFileSync(source, 'three\n');
     worker.start();
