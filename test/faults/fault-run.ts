@@ -125,11 +125,14 @@ async function attempt(failures: string[], work: () => Promise<void>): Promise<v
 }
 
 async function keepEvidence(cluster: FaultCluster, recorder: Recorder): Promise<string> {
-  cluster.keepFiles();
+  // A broken volume may be unreadable, and that error must not replace the run's own failure.
+  const copyFailures: string[] = [];
+  await attempt(copyFailures, async () => cluster.keepFiles());
   const file = join(cluster.directory, 'history.ndjson');
   const lines = Readable.from(historyLines(recorder)).map((line: string) => `${line}\n`);
   await pipeline(lines, createWriteStream(file));
-  return `kept: ${cluster.directory} (history.ndjson, and of each broker data/ and output.log)`;
+  const kept = `kept: ${cluster.directory} (history.ndjson, and of each broker data/ and output.log)`;
+  return [kept, ...copyFailures].join('; incomplete: ');
 }
 
 const lossKinds: readonly ViolationKind[] = ['lost-write', 'unseen'];
