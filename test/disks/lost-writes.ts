@@ -2,7 +2,7 @@
  * The faults in which writes do not reach the volumes of any replica: a crash, and a write-back that fails.
  */
 import assert from 'node:assert/strict';
-import { closeSync, existsSync, fdatasyncSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { retryUntil, until } from '@jackdaw/harness';
@@ -12,6 +12,7 @@ import type { VolumeFault, VolumeRun } from './volume-row.ts';
 const failureMarker = '.jackdaw-failed';
 /** Long enough for each partition's unsynced records to need a block of their own. */
 const loadMs = 3_000;
+const maxAttempts = 10;
 const maxStartsEach = 2;
 const exitTimeoutMs = 30_000;
 const restartTimeoutMs = 90_000;
@@ -32,7 +33,7 @@ export const lostWriteFaults: readonly VolumeFault[] = [
     statements: ['B9'],
     cycles: 1,
     pool: 'thin',
-    run: (run) => failWriteBack(run, 'kept'),
+    run: (run) => failEveryWriteBack(run, 'kept'),
   },
   {
     name: 'write-back-unmarked',
@@ -40,7 +41,7 @@ export const lostWriteFaults: readonly VolumeFault[] = [
     statements: ['B9'],
     cycles: 1,
     pool: 'thin',
-    run: (run) => failWriteBack(run, 'lost'),
+    run: (run) => failEveryWriteBack(run, 'lost'),
   },
 ];
 
@@ -55,22 +56,38 @@ async function crash({ cluster, volumeOf }: VolumeRun): Promise<Metrics> {
   return {};
 }
 
+/** Repeats the fault until it has hit all volumes at once. btrfs sometimes escapes it by reusing blocks that it has just freed. */
+async function failEveryWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<Metrics> {
+  for (let attempts = 1; attempts <= maxAttempts; attempts++) {
+    const { failedVolumes, ...metrics } = await failWriteBack(run, marker);
+    if (failedVolumes === run.cluster.nodeIds.length) return { ...metrics, attempts };
+  }
+  assert.fail(`the write-back did not fail on every volume in ${maxAttempts} attempts`);
+}
+
 async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<Metrics> {
   const { cluster, pool, volumeOf } = run;
   const { nodeIds } = cluster;
+  // Store the new directories first. If their blocks fail too, ext4 turns read-only, and the new mount drops the page cache.
+  for (const volume of nodeIds.map(volumeOf)) assert(volume.writeBack(), `the write-back of ${volume.path} failed too early`);
   await sleep(loadMs);
+  for (const nodeId of nodeIds) cluster.allowEnd(nodeId, true);
+  for (const nodeId of nodeIds) volumeOf(nodeId).trim();
+  pool.exhaust();
   // While the brokers are paused, every replica's write-back fails before one of them can stop and leave the ISR.
   for (const nodeId of nodeIds) cluster.pause(nodeId);
-  // List the segments first, because btrfs may refuse to read a directory after a failed write.
-  const segments = nodeIds.map((nodeId) => segmentsIn(cluster.layoutOf(nodeId).dataDir));
-  pool.exhaust();
   // The kernel remembers a failure until a sync of that file reports it, so the restarted brokers meet many of them.
-  const failures = nodeIds.map((nodeId, i) => !volumeOf(nodeId).writeBack() || !(segments[i] ?? []).every(canSync));
-  for (const nodeId of nodeIds) cluster.allowEnd(nodeId, true);
+  const failedVolumes = nodeIds.filter((nodeId) => !volumeOf(nodeId).writeBack()).length;
   for (const nodeId of nodeIds) cluster.resume(nodeId);
-  assert(!failures.includes(false), `the write-back did not fail on every volume: ${failures.join(', ')}`);
   const hasExited = (nodeId: number): boolean => !cluster.isRunning(nodeId);
-  await until('every broker stops', () => nodeIds.every(hasExited), { timeoutMs: exitTimeoutMs });
+  const markerOf = (nodeId: number): string => join(cluster.layoutOf(nodeId).dataDir, failureMarker);
+  // The last broker may have no records left to write once it has lost the quorum, and then gets no error from btrfs.
+  const haveStopped = (): boolean => {
+    const running = nodeIds.filter((nodeId) => !hasExited(nodeId));
+    return running.length <= 1 && running.every((nodeId) => volumeOf(nodeId).isBtrfs && !existsSync(markerOf(nodeId)));
+  };
+  await until('every broker that got an error stops', haveStopped, { timeoutMs: exitTimeoutMs });
+  await cluster.kill(...nodeIds);
   pool.replenish();
 
   // A file system that has turned read-only, or cannot read a file, must be mounted again, as its operator would do. That drops
@@ -78,8 +95,7 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
   const isUsable = (nodeId: number): boolean =>
     volumeOf(nodeId).isWritable() && segmentsIn(cluster.layoutOf(nodeId).dataDir).every(canRead);
   let remounted = 0;
-  const markers = nodeIds.map((nodeId) => join(cluster.layoutOf(nodeId).dataDir, failureMarker));
-  const marked = markers.filter((path) => existsSync(path)).length;
+  const marked = nodeIds.filter((nodeId) => existsSync(markerOf(nodeId))).length;
   // A start may fail if the file system turns read-only only then. A service manager would start the broker again.
   let starts = 0;
   const isServing = async (): Promise<true> => {
@@ -88,7 +104,7 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
         volumeOf(nodeId).mountAgain();
         remounted++;
       }
-      if (marker === 'lost') rmSync(join(cluster.layoutOf(nodeId).dataDir, failureMarker), { force: true });
+      if (marker === 'lost') rmSync(markerOf(nodeId), { force: true });
       cluster.start(nodeId);
       starts++;
     }
@@ -98,7 +114,7 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
   await retryUntil('the brokers serve again', isServing, { timeoutMs: restartTimeoutMs });
   for (const nodeId of nodeIds) cluster.allowEnd(nodeId, false);
   assert(starts <= maxStartsEach * nodeIds.length, `${nodeIds.length} brokers needed ${starts} starts`);
-  return { marked, remounted, starts };
+  return { failedVolumes, marked, remounted, starts };
 }
 
 function segmentsIn(dataDir: string): string[] {
@@ -109,20 +125,6 @@ function segmentsIn(dataDir: string): string[] {
 function canRead(path: string): boolean {
   try {
     readFileSync(path);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-function canSync(path: string): boolean {
-  try {
-    const file = openSync(path, 'r');
-    try {
-      fdatasyncSync(file);
-    } finally {
-      closeSync(file);
-    }
     return true;
   } catch {
     return false;

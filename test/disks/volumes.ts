@@ -40,7 +40,7 @@ const mkfsOptions: Readonly<Record<FileSystem, readonly string[]>> = {
   btrfs: ['--nodiscard'],
 };
 
-const maxShrinkAttempts = 20;
+const shrinkMarginBytes = 16 << 20;
 
 const openPools = new Set<VolumePool>();
 process.on('exit', () => {
@@ -92,14 +92,15 @@ export class VolumePool {
   /** From now on, a write to a block that a volume has never used fails when it reaches the device. */
   exhaust(): void {
     assert(this.#isThin, 'only a thin pool can run out of space');
-    // The new size is rejected if the kernel has written more blocks back since the pool was measured.
-    for (let attempt = 1; ; attempt++) {
-      const { blocks, bfree, bsize } = statfsSync(this.#images);
-      try {
-        return void run('mount', '-o', `remount,size=${(blocks - bfree) * bsize}`, this.#images);
-      } catch (error) {
-        if (attempt === maxShrinkAttempts) throw error;
-      }
+    // A ballast takes the rest, because the volumes keep allocating blocks while the pool is measured.
+    const { blocks, bfree, bsize } = statfsSync(this.#images);
+    run('mount', '-o', `remount,size=${(blocks - bfree) * bsize + shrinkMarginBytes}`, this.#images);
+    const ballast = openSync(join(this.#images, 'ballast'), 'a');
+    const chunk = Buffer.alloc(1 << 20);
+    try {
+      while (writeUnlessFull(ballast, chunk) > 0);
+    } finally {
+      closeSync(ballast);
     }
   }
 
@@ -139,7 +140,16 @@ export class Volume {
     // Allocate after `mkfs`, which zeroes ext4's journal by punching a hole. A failed journal makes the volume read-only.
     if (isThin) run('fallocate', '--length', `${volumeMiB}M`, this.#image);
     this.#mount();
-    if (isThin) run('fstrim', this.path);
+    if (isThin) this.trim();
+  }
+
+  /** Returns the free blocks to the pool. Otherwise the file system could reuse them although the pool is exhausted. */
+  trim(): void {
+    run('fstrim', this.path);
+  }
+
+  get isBtrfs(): boolean {
+    return this.#fileSystem === 'btrfs';
   }
 
   get freeBytes(): number {
@@ -221,7 +231,8 @@ export class Volume {
   }
 
   #mount(): void {
-    run('mount', '-t', this.#fileSystem, '-o', 'loop', this.#image, this.path);
+    // By default btrfs discards freed blocks in the background, which would give an exhausted pool new space.
+    run('mount', '-t', this.#fileSystem, '-o', 'loop,nodiscard', this.#image, this.path);
     this.#device = statSync(this.path).dev;
   }
 
