@@ -85,6 +85,23 @@ export async function nextPorts(count: number, existing: readonly BrokerPorts[])
   return withRegistryPorts(result, { taken, first: maxOf(registryPorts, firstRegistryPort - 1) + 1 });
 }
 
+/**
+ * Chooses the schema registry ports of a stopped cluster. They stay the same unless another program has taken one. A cluster that
+ * used the default or its neighbors, or that is from a release without a registry, tries the default again.
+ */
+export async function renewRegistryPorts<Ports extends BrokerPorts>(
+  brokers: readonly Ports[],
+  explicit: number | undefined,
+): Promise<readonly Ports[]> {
+  const taken = new Set(brokers.flatMap(({ port, grpcPort, adminPort }) => [port, grpcPort, adminPort]));
+  const saved = brokers.map(({ registryPort }) => registryPort ?? firstRegistryPort);
+  const [first = firstRegistryPort] = saved;
+  const isDefault = first >= firstRegistryPort && first < firstRegistryPort + registryNeighbours;
+  if (explicit !== undefined || isDefault) return withRegistryPorts(brokers, { taken, explicit });
+  const areFree = await Promise.all(saved.map(isFree));
+  return areFree.includes(false) ? withRegistryPorts(brokers, { taken, first }) : brokers;
+}
+
 interface RegistryChoice {
   readonly taken: Set<number>;
   readonly explicit?: number | undefined;

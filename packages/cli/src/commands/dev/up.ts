@@ -16,7 +16,7 @@ import { isLoginValid } from '../../dev/connection.ts';
 import { adminAddress, registryAddress } from '../../dev/console-address.ts';
 import { spawnOptionsOf } from '../../dev/broker-environment.ts';
 import { spawnBroker, stopBroker, type SpawnOptions } from '../../dev/broker-process.ts';
-import { choosePorts, expectPortsFree, withRegistryPorts } from '../../dev/ports.ts';
+import { choosePorts, expectPortsFree, renewRegistryPorts } from '../../dev/ports.ts';
 import { signalProcess, stateOf } from '../../dev/process-identity.ts';
 import { waitUntilServing } from '../../dev/readiness.ts';
 import { administrator, hasAuthorizer, prepareSecurity, securityFile } from '../../dev/security.ts';
@@ -152,11 +152,7 @@ async function prepare(directory: string, params: ClusterParams): Promise<DevSta
   const { grpcPort, adminPort, registryPort } = params;
   const samePorts = [params.kafkaPort, grpcPort, adminPort].every((port) => port === undefined);
   const sets = params.sets.length > 0 ? params.sets : existing.sets;
-  if (samePorts) {
-    // The registry port may have been taken since the last run, and clusters from earlier releases have none.
-    const taken = new Set(existing.brokers.flatMap(({ port, grpcPort, adminPort }) => [port, grpcPort, adminPort]));
-    return { ...existing, sets, brokers: await withRegistryPorts(existing.brokers, { taken, explicit: registryPort }) };
-  }
+  if (samePorts) return { ...existing, sets, brokers: await renewRegistryPorts(existing.brokers, registryPort) };
   const kafkaPort = params.kafkaPort ?? existing.brokers[0]?.port ?? 9092;
   const ports = await choosePorts({ count: existing.brokers.length, kafkaPort, grpcPort, adminPort, registryPort });
   const formerPorts = [...(existing.formerPorts ?? []), ...existing.brokers.map((broker) => broker.port)];
