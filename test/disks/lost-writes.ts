@@ -56,7 +56,7 @@ async function crash({ cluster, volumeOf }: VolumeRun): Promise<Metrics> {
   return {};
 }
 
-/** Repeats the fault until it has hit all volumes at once. btrfs sometimes escapes it by reusing blocks that it has just freed. */
+/** Repeats the fault until it hits all volumes at once. btrfs sometimes escapes it by reusing blocks that it has just freed. */
 async function failEveryWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<Metrics> {
   for (let attempts = 1; attempts <= maxAttempts; attempts++) {
     const { failedVolumes, ...metrics } = await failWriteBack(run, marker);

@@ -9,7 +9,7 @@ import { type Offset, sometimes } from '@jackdaw/base';
 import { join } from 'node:path';
 import { syncOrFail, syncOrFailNow } from '../disk/final-sync.ts';
 import { readSmallRange, writeFully } from '../disk/fs.ts';
-import { rewriteFile } from '../recovery/rewrite-file.ts';
+import { rewriteFile } from '../files/rewrite-file.ts';
 import { offsetOfFileName, segmentFileName, snapshotSuffix } from '../files/file-names.ts';
 import type { PartitionDirectory } from '../files/partition-directory.ts';
 import { readProducerSnapshot, writeProducerSnapshot } from './producer-snapshot.ts';

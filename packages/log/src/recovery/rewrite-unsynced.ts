@@ -15,7 +15,7 @@ import type { ProducerState } from '../producers/producer-state.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
-import { rewriteFile } from './rewrite-file.ts';
+import { rewriteFile } from '../files/rewrite-file.ts';
 
 export interface SyncEvidence {
   /** The checkpointed recovery point. */

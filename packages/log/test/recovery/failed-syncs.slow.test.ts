@@ -85,7 +85,7 @@ async function afterEachFailure(
 }
 
 for (const [fileSystem, hasMarker] of fileSystems.flatMap((one) => [[one, true] as const, [one, false] as const])) {
-  test(`records survive a failed sync on ${fileSystem}, a restart and a power cut, ${hasMarker ? 'with' : 'without'} the marker`, () =>
+  test(`records survive a failed sync on ${fileSystem} and a power cut, ${hasMarker ? 'with' : 'without'} the marker`, () =>
     afterEachFailure(fileSystem, async (disk, acknowledged, label) => {
       if (!hasMarker) disk.unlink(`/one/${failureMarkerFile}`);
       const restarted = await open(disk.mount());

@@ -7,7 +7,7 @@
 import type { BytePosition } from '@jackdaw/base';
 import { dirname } from 'node:path';
 import { readFully, StorageError, writeFully, type FileHandle, type Fs, type OpenMode } from '../disk/fs.ts';
-import { cleanedSuffix } from '../files/file-names.ts';
+import { cleanedSuffix } from './file-names.ts';
 
 const chunkBytes = 1 << 20;
 
