@@ -56,6 +56,12 @@ function compile(text: string): Compiled {
   }
 }
 
+const classCharacter = String.raw`(?:\\x\{[\da-fA-F]+\}|\\x[\da-fA-F]{2}|\\[0-7]{1,3}|\\[\s\S]|[^\]\\])`;
+/** A range may end with `[`, which then does not start a POSIX class. */
+const rangeEnd = `(?:-${classCharacter})?`;
+/** POSIX, Perl and Unicode classes, which cannot start a range. */
+const namedClass = String.raw`\[:\^?[a-z]{1,6}:\]|\\[dDsSwW]|\\[pP](?:\{[^}]*\}?|.)`;
+
 /**
  * Matches one token of an RE2 pattern. Closing brackets are optional, so that an unclosed bracket does not cause the rest of the
  * text to be scanned repeatedly.
@@ -66,7 +72,7 @@ const token = new RegExp(
     String.raw`\\[pP](?:\{[^}]*\}?|.)`,
     String.raw`\\.`,
     // A character class, whose POSIX classes have brackets of their own.
-    String.raw`\[\^?\]?(?:\[:\^?[a-z]{1,6}:\]|\\[\s\S]|[^\]\\])*\]?`,
+    String.raw`\[\^?(?:\]${rangeEnd})?(?:${namedClass}|${classCharacter}${rangeEnd})*\]?`,
     String.raw`\(\?[a-zA-Z-]*\)`,
     String.raw`\{(\d+)(?:(,)(\d*))?\}`,
     String.raw`[\s\S]`,
