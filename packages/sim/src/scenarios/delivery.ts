@@ -114,10 +114,13 @@ export function failInRelease(context: FaultContext): void {
   const step = pick(prng, releaseSteps);
   const hitsLeader = prng.chance(0.8);
   const visible = new Map<Partition, number>();
+  // A28 does not hold if all replicas crash just as a delay is added, which strikes that wait for the same step would cause.
+  const minIsrSize = cluster.plan.workload.changesDelay === true ? 2 : 1;
   const isThere = ({ localReplica }: LeaderReplica): boolean => {
     const { dueOffset = 0, visibleOffset = 0 } = localReplica.visibility.ends ?? {};
     const before = visible.get(localReplica) ?? visibleOffset;
     visible.set(localReplica, visibleOffset);
+    if (localReplica.desired.state.isr.length < minIsrSize) return false;
     if (step === 'shown') return visibleOffset > before;
     return (step === 'due' ? dueOffset : localReplica.visibility.storedDueOffset) > visibleOffset;
   };
