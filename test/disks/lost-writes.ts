@@ -96,7 +96,7 @@ async function failWriteBack(run: VolumeRun, marker: 'kept' | 'lost'): Promise<M
     volumeOf(nodeId).isWritable() && segmentsIn(cluster.layoutOf(nodeId).dataDir).every(canRead);
   let remounted = 0;
   const marked = nodeIds.filter((nodeId) => existsSync(markerOf(nodeId))).length;
-  // A start may fail if the file system turns read-only only then. A service manager would start the broker again.
+  // The file system may turn read-only while a broker starts, which fails that start. Retry it, as a service manager would.
   let starts = 0;
   const isServing = async (): Promise<true> => {
     for (const nodeId of nodeIds.filter(hasExited)) {

@@ -114,7 +114,8 @@ export function failInRelease(context: FaultContext): void {
   const step = pick(prng, releaseSteps);
   const hitsLeader = prng.chance(0.8);
   const visible = new Map<Partition, number>();
-  // A28 does not hold if all replicas crash just as a delay is added, which strikes that wait for the same step would cause.
+  // If the workload changes a delay, fail a broker only while another replica is in sync. Invariant A28 allows the visible end
+  // to move back if all replicas crash just as a delay is added.
   const minIsrSize = cluster.plan.workload.changesDelay === true ? 2 : 1;
   const isThere = ({ localReplica }: LeaderReplica): boolean => {
     const { dueOffset = 0, visibleOffset = 0 } = localReplica.visibility.ends ?? {};
