@@ -24,6 +24,7 @@ about the failures. \`npm run clients:failover\` measures them and writes this p
 Each library runs a producer that sends five records a second to six partitions, and three consumer groups: one with a single
 member, one with two members, and one on a topic that is idle during the fault. They use the library's default settings, and no
 error handling beyond what its README shows. All of them run at once, on the same machine as the three brokers.
+They keep two cores busy, so the pauses can be several times longer on a slower machine.
 
 A time is the longest from a send to the record's first delivery, among the groups that recovered. The other entries are:
 
