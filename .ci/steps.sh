@@ -17,7 +17,7 @@ suite gate 'must pass before a change lands'
 # The simulator uses the CPU time that the steps beside it leave idle. The upgrade spends most of its time on one core.
 background_step "simulator: a few seeds" 20 at_low_priority program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
 background_step "lint and format" 5 npm run --silent lint
-step "upgrade from 0.7.0" 10 bash test/upgrade/run.sh a10c06765
+step "upgrade from 0.8.0" 10 bash test/upgrade/run.sh 88a1cfc9e
 step "the newest Node" 4 bash test/install/newest-node.sh
 step "tests" 15 npm test
 await_background_steps
@@ -144,8 +144,9 @@ step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
 step "upgrade from 0.4.0" 10 bash test/upgrade/run.sh 146f3aeb
 step "upgrade from 0.5.0" 10 bash test/upgrade/run.sh ac2dc172
 step "upgrade from 0.6.0" 10 bash test/upgrade/run.sh b96b048f
-step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh a10c06765 --tls
-step "commands and routes of 0.7.0" 15 bash test/compatibility/run.sh a10c06765
+step "upgrade from 0.7.0" 10 bash test/upgrade/run.sh a10c06765
+step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh 88a1cfc9e --tls
+step "commands and routes of 0.8.0" 15 bash test/compatibility/run.sh 88a1cfc9e
 
 suite packaging 'npm packages, the Debian package, the container image and the Helm chart' \
   '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/{install,containers,alerts} \

@@ -2,13 +2,13 @@
 # Tests a rolling upgrade of three brokers from a release to this tree, under continuous writes. Afterwards, every record must be
 # present exactly once and in order, and groups must resume from their committed offsets.
 #
-#   run.sh [COMMIT]        the release to upgrade from; default: 0.7.0
+#   run.sh [COMMIT]        the release to upgrade from; default: 0.8.0
 #   run.sh COMMIT --tls    with mutual TLS between the brokers, all of which are also rolled back and upgraded again under load
 #
 # Exit codes: 0 passed, 1 failed, 77 skipped, with a line that says "SKIPPED:" and why (a shallow clone has no old release).
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
-release=${1:-a10c06765}
+release=${1:-88a1cfc9e}
 has_tls=false
 [ "${2:-}" != --tls ] || has_tls=true
 work=$(mktemp -d)

@@ -9,7 +9,7 @@ import { topics, type Trial } from '../trial.ts';
 
 /** run.sh builds the images jackdaw:0.3.0 and jackdaw:last-release from these commits. */
 const oldCommit = '488844ea';
-const lastReleaseCommit = 'a10c06765';
+const lastReleaseCommit = '88a1cfc9e';
 
 /** The pods must stay on the nodes of their volumes, even if that is a single node, and no replica may move. */
 export async function upgradeLastRelease(trial: Trial): Promise<void> {
