@@ -126,7 +126,7 @@ test('--release-version and --feature choose the levels of a new cluster, and on
   const expected = {
     'eligible.leader.replicas.version': 0,
     'group.version': 1,
-    'jackdaw.version': 7,
+    'jackdaw.version': 8,
     'kraft.version': 1,
     'metadata.version': 25,
     'share.version': 1,

@@ -38,6 +38,7 @@ export const kraftVersionFeature = 'kraft.version';
  * 5: everything that came after 0.5.0, such as sidelined brokers.
  * 6: everything that came after 0.6.0, such as leadership handovers.
  * 7: everything that came after 0.7.0, such as the offset from which a live reset has skipped.
+ * 8: everything that came after 0.8.0.
  */
 export const jackdawLevels = {
   none: 0,
@@ -48,6 +49,7 @@ export const jackdawLevels = {
   since060: 5,
   since070: 6,
   since080: 7,
+  since090: 8,
 } as const;
 
 /** Features and levels that this build can run; a broker sends them when it registers. */
@@ -61,7 +63,7 @@ export const supportedFeatures: readonly BrokerFeature[] = [
   { name: streamsVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: 'eligible.leader.replicas.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: kraftVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
-  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since080 },
+  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since090 },
 ];
 
 /** A broker that has a store for tiered topics adds this to the features in its registration. It is never finalized. */

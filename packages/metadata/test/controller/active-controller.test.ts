@@ -21,7 +21,7 @@ test('a new cluster starts with feature levels, its id and a cluster-wide min IS
       ['streams.version', 1],
       ['eligible.leader.replicas.version', 1],
       ['kraft.version', 1],
-      ['jackdaw.version', 7],
+      ['jackdaw.version', 8],
     ],
   );
   assert.equal(cluster.committed.overridesOf(4, '').get('min.insync.replicas'), '2');

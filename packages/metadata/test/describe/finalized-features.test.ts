@@ -21,7 +21,7 @@ test('a new cluster is at the newest levels, and a broker of 0.1.0 cannot join i
     'share.version': 2,
     'streams.version': 1,
     'eligible.leader.replicas.version': 1,
-    'jackdaw.version': 7,
+    'jackdaw.version': 8,
     'kraft.version': 1,
   });
   const { response } = cluster.register(3, { features: featuresOf010 });
