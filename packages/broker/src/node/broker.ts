@@ -74,6 +74,7 @@ class RunningNode implements Broker {
   readonly #parts: NodeParts;
   readonly #foreignQuorum: ForeignQuorumCheck;
   #closing: Promise<void> | null = null;
+  #failure: Error | null = null;
   #stopStep = 'writing the last audit events';
 
   constructor(parts: NodeParts) {
@@ -91,6 +92,10 @@ class RunningNode implements Broker {
       onFound: (error) => log.error(undefined, `${error.message}; ${error.remedy}`),
     });
     events.on('fatal', (error) => this.#onFatal(error));
+    events.on('directoryFailed', ({ path }, cause) => {
+      // A running broker survives the loss of one of its directories, but a stopping one has failed to flush it.
+      if (this.#closing !== null) this.#failure ??= new Error(`log directory ${path} failed`, { cause });
+    });
   }
 
   get clusterId(): string {
@@ -123,6 +128,10 @@ class RunningNode implements Broker {
 
   get controllerTerm(): number | null {
     return this.#parts.core.controllerDriver.activeTerm;
+  }
+
+  get failure(): Error | null {
+    return this.#failure;
   }
 
   get diskStallMs(): number {
@@ -296,6 +305,7 @@ class RunningNode implements Broker {
       await watch.untilStuck(logManager.shutdown({ brokerEpoch: registration.brokerEpoch }));
     } catch (error) {
       environment.log.error(error, 'failed to close the logs cleanly; they will be recovered at the next startup');
+      this.#failure ??= new Error('the logs could not be closed', { cause: error });
     }
   }
 
@@ -303,6 +313,7 @@ class RunningNode implements Broker {
   #onFatal(error: Error): void {
     const { membership, environment } = this.#parts;
     const { log, health, options } = environment;
+    this.#failure ??= error;
     if (this.#closing !== null) {
       log.error(error, 'fatal error during shutdown');
       this.#parts.replica.shutdownDrain.close();

@@ -62,6 +62,8 @@ export interface Broker {
   readonly diskStallMs: number;
   /** The directories that the shutdown gave up on after `jackdaw.shutdown.disk.timeout.ms`. */
   readonly hungDirectories: readonly string[];
+  /** The error that made the node stop itself, or the first one that kept `close` from storing everything. Otherwise null. */
+  readonly failure: Error | null;
   /** Transfers leaderships, flushes the logs and stops. Idempotent. */
   close(): Promise<void>;
   /** Stops immediately, like a crash, without transferring leaderships or marking the logs clean. For tests. */

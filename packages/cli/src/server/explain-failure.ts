@@ -31,6 +31,18 @@ export function explainHungDisks(directories: readonly string[], { view }: Broke
   });
 }
 
+/** Explains an error that occurred while the broker was stopping, such as a failed fsync of its logs. */
+export function explainUncleanStop(error: Error, config: BrokerConfig): CommandError {
+  const explained = explainFatal(error, config);
+  const reason = explained instanceof CommandError ? explained.message : error.message;
+  return new CommandError('UNCLEAN_STOP', `the shutdown was unclean: ${reason}`, {
+    hint:
+      'the latest records may not be on the disk, so do not reboot the machine or copy the data yet. ' +
+      'Fix the cause and start the broker, which will recover its data',
+    cause: error,
+  });
+}
+
 /** Converts common startup failures, such as a port in use or an unusable directory, into a CommandError with a hint. */
 export function explainStart(error: unknown, config: BrokerConfig): unknown {
   if (!(error instanceof Error) || error instanceof CommandError) return error;

@@ -9,7 +9,7 @@ import { CommandError } from '../failure.ts';
 import { allocatorWarnings } from '../heap/allocator-warning.ts';
 import { tuneHeap } from '../heap/tune-heap.ts';
 import type { GoodConfig } from '../server-config.ts';
-import { explainFatal, explainHungDisks, explainStart, idTaken } from './explain-failure.ts';
+import { explainFatal, explainHungDisks, explainStart, explainUncleanStop, idTaken } from './explain-failure.ts';
 
 export interface RunOptions {
   /** Stops the broker, even while it is starting. */
@@ -65,6 +65,7 @@ export async function runBroker({ config, warnings }: GoodConfig, options: RunOp
     if (!(error instanceof CommandError) || error.code !== idTaken) crashLoop.onCrash(fatal.signal.reason);
     throw error;
   }
+  if (broker.failure !== null) throw explainUncleanStop(broker.failure, config);
   crashLoop.reset();
 }
 

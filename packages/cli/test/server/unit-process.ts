@@ -62,7 +62,7 @@ export async function newMachine(context: TestContext) {
   return { directory, port, adminPort: port + 2, bootstrap: `127.0.0.1:${port}`, start };
 }
 
-async function freeRange(): Promise<number> {
+export async function freeRange(): Promise<number> {
   for (;;) {
     const [first = 0] = await freePorts(1);
     if ((await Promise.all([1, 2, 10, 11, 20, 21].map((offset) => isFree(first + offset)))).every(Boolean)) return first;
