@@ -1,10 +1,8 @@
-/** Tests repeating records on a real broker: the limits, the feature level, and a test cluster's clock. */
+/** Tests repeating records on a real broker: the limits, and a test cluster's clock. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { expectDefined } from '@jackdaw/base';
 import { nodeCodecs } from '@jackdaw/broker';
 import { apis, listOffsets, listScheduledRecords } from '@jackdaw/client';
-import { jackdawVersionFeature, supportedFeatures } from '@jackdaw/metadata';
 import { codecGzip, encodeBatch, ErrorCode } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
 
@@ -65,21 +63,4 @@ test('a repeating record can have almost 4 MiB, even if it fits its topics only 
   assert.equal(await produce([record((4 << 20) - 100)]), 'accepted');
   cluster.advanceTime('2h');
   await untilDelivered(2);
-});
-
-test('below jackdaw.version 4, a repeating record is rejected', async (context) => {
-  // A new cluster starts at the highest level that its brokers support.
-  const feature = expectDefined(
-    supportedFeatures.find(({ name }) => name === jackdawVersionFeature),
-    'it is supported',
-  );
-  const original = { ...feature };
-  Object.assign(feature, { maxSupportedVersion: 3 });
-  context.after(() => Object.assign(feature, original));
-  const { produce } = await setUp(context);
-  assert.match(
-    await produce([repeating('a', { 'deliver-cron': '@daily' })]),
-    /requires feature level jackdaw.version 4.*features upgrade/,
-  );
-  assert.equal(await produce([repeating('a', { 'deliver-after': '1h' })]), 'accepted');
 });

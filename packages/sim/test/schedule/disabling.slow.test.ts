@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apis, Producer, TransactionalProducer } from '@jackdaw/client';
-import { jackdawVersionFeature } from '@jackdaw/metadata';
+import { configResourceTypes } from '@jackdaw/metadata';
 import { scheduleHeaders, withCluster, type SchedulingCluster } from './scheduling-cluster.ts';
 
 const record = { topic: 'later', partition: 0, value: 'one', headers: scheduleHeaders('1h', 'orders') };
@@ -91,11 +91,16 @@ test('the change is rejected while a partition has no leader', () =>
     assert.match(cluster.replaceConfigs('later', {}) ?? '', /the pending records of partition \d could not be counted/);
   }));
 
-test('below jackdaw.version 3 no other broker is asked, and a leader warns about the records that it had', () =>
+test('a leader warns about the records that it had if scheduling is disabled without the check', () =>
   withTopics((cluster) => {
     cluster.produce([record]);
-    cluster.node(3).services?.image().replay({ type: 'featureLevel', name: jackdawVersionFeature, featureLevel: 2 });
-    assert.equal(cluster.replaceConfigs('later', {}), null);
+    const request = {
+      resources: [{ resourceType: configResourceTypes.topic, resourceName: 'later', configs: [] }],
+      validateOnly: false,
+    };
+    const api = { ...apis.alterConfigs, apiKey: apis.alterConfigs.key, apiVersion: 2 };
+    void cluster.node(3).services?.controller.call(api, request, 1_000);
+    cluster.sweep.run(1_000);
     assert.ok(cluster.sweep.lines.some((line) => line.includes('scheduling was disabled with 1 pending record in later-0')));
     assert.equal(cluster.alter('later', { 'jackdaw.schedule.enable': 'true' }), null);
     cluster.skip(3_600_000);
