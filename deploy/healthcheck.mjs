@@ -10,6 +10,7 @@ import { get } from 'node:http';
 import { get as getSecurely } from 'node:https';
 import { resolve } from 'node:path';
 import { adminAddress } from '../packages/broker/dist/src/runtime/config/admin-address.js';
+import { readSmallFile } from '../packages/broker/dist/src/runtime/config/config-file.js';
 
 const pids = process.argv[2] === undefined ? readable(() => readdirSync('/proc'), []).filter(isPid) : [process.argv[2]];
 const running = brokerProcess();
@@ -20,7 +21,7 @@ if (running === null && pids.some((pid) => environmentOf(pid).JACKDAW_IMAGE === 
 const broker = running ?? { words: [], env: process.env, directory: process.cwd() };
 const address = adminAddress(broker.words, {
   env: broker.env,
-  readFile: (path) => readFileSync(resolve(broker.directory, path), 'utf8'),
+  readFile: (path) => readSmallFile(resolve(broker.directory, path)),
 });
 if (address === null) console.log('the broker runs; with admin.port=-1 it cannot be asked whether it is ready');
 else ask(address);

@@ -251,6 +251,11 @@ export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['re2js', ['coordinator', 'schemas']],
   ['yargs', ['cli']],
   ['yaml', ['broker', 'cli']],
+  ['@exodus/bytes', ['cli', 'client', 'pki', 'store']],
+  ['properties-file', ['client', 'log']],
+  ['fastest-levenshtein', ['base']],
+  ['get-east-asian-width', ['cli']],
+  ['tinyqueue', ['coordinator', 'share']],
 ]);
 
 /** Matches the names of the classes that may be extended, which are only errors. */

@@ -1,6 +1,6 @@
 /**
  * Primitives that every package may use: assertions, injected time and randomness, branded ids and small utilities. The package
- * has no dependencies, not even on Node.js.
+ * does not depend on Node.js.
  */
 export { abridged } from './abridged.ts';
 export { maxOf, minOf, pushAll } from './arrays.ts';
@@ -25,7 +25,7 @@ export { formatAmount, scaledToMemory, type Limit, type LimitUnit } from './limi
 export { Limits, type LimitsOptions, type LimitUsage } from './limits/limits.ts';
 export { adjustableNames, limitSections, limitTable, type AdjustableName, type PoolName } from './limits/table.ts';
 export { LruMap } from './lru-map.ts';
-export { editDistance, lettersOf, misspellings, nearestName, nearestWithin, typoFinder } from './nearest-name.ts';
+export { lettersOf, misspellings, nearestName, nearestWithin, typoFinder } from './nearest-name.ts';
 export { NumberMap, NumberSet, smallNumberBound } from './number-map.ts';
 export { Prng, type Randomness } from './prng.ts';
 export { buggify, setProbes, sometimes, type Probes } from './probes.ts';
@@ -43,5 +43,4 @@ export { beginWork, during, endWork, setTurnWatch, settleWork, type TurnWatch, t
 export { javaStringHash, utf8Decode, utf8Encode } from './text.ts';
 export { parseTimestamp } from './timestamp.ts';
 export type { ValidationError } from './validation-error.ts';
-export { MinHeap } from './min-heap.ts';
 export { YoungMap, YoungSet } from './young-collections.ts';

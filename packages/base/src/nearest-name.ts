@@ -1,6 +1,7 @@
 /**
  * Finds "did you mean" suggestions for misspelled names, by edit distance.
  */
+import { distance as editDistance } from 'fastest-levenshtein';
 
 /** Longer names get no suggestion. No known name is this long, and the limit bounds the work that a client can cause. */
 const maxComparedLength = 64;
@@ -72,31 +73,11 @@ export function nearestWithin(name: string, candidates: Iterable<string>, maxDis
   for (const candidate of candidates) {
     if (Math.abs(candidate.length - lowerName.length) >= bestDistance || candidate.length > maxComparedLength) continue;
     const lower = candidate.toLowerCase();
-    const distance = Math.min(editDistance(lowerName, lower, bestDistance), swapped.includes(lower) ? 1 : Infinity);
+    const distance = Math.min(editDistance(lowerName, lower), swapped.includes(lower) ? 1 : Infinity);
     if (distance < bestDistance) {
       best = candidate;
       bestDistance = distance;
     }
   }
   return best;
-}
-
-/** Computes the Levenshtein distance with two matrix rows. Returns `enough` early if the distance cannot be smaller. */
-export function editDistance(from: string, to: string, enough = Number.POSITIVE_INFINITY): number {
-  let previous = Uint16Array.from({ length: to.length + 1 }, (_, column) => column);
-  let current = new Uint16Array(to.length + 1);
-  for (let row = 1; row <= from.length; row++) {
-    current[0] = row;
-    let least = row;
-    const letter = from.charCodeAt(row - 1);
-    for (let column = 1; column <= to.length; column++) {
-      const replaced = (previous[column - 1] as number) + (letter === to.charCodeAt(column - 1) ? 0 : 1);
-      const distance = Math.min((previous[column] as number) + 1, (current[column - 1] as number) + 1, replaced);
-      current[column] = distance;
-      if (distance < least) least = distance;
-    }
-    if (least >= enough) return enough;
-    [previous, current] = [current, previous];
-  }
-  return previous[to.length] as number;
 }

@@ -1,7 +1,7 @@
 /** Reads the file of `reset-offsets --from-file`, which may be a pipe and is therefore read only once. */
 import { partitionKey, type PartitionOffset } from '@jackdaw/client';
+import { encodingProblem, readTextFile } from '@jackdaw/client/security';
 import { UsageError } from './failure.ts';
-import { readTextFile } from './input/encoding.ts';
 import { undoHeading } from './reset-notes.ts';
 
 interface Line {
@@ -82,7 +82,12 @@ function readLines(file: string): Line[] {
   const heading = lines.findIndex((text) => text.startsWith(undoHeading));
   const isMessage = (text: string, i: number): boolean =>
     heading >= 0 && (i === heading || resetMessage.test(text) || liveResetMessage.test(text));
-  return lines.flatMap((text, i) => (isBlank(text) || isComment(text) || isMessage(text, i) ? [] : [{ number: i + 1, text }]));
+  return lines.flatMap((text, i) => {
+    if (isBlank(text) || isComment(text) || isMessage(text, i)) return [];
+    const problem = encodingProblem(text, i + 1);
+    if (problem !== null) throw new UsageError(`--from-file: ${problem}`);
+    return [{ number: i + 1, text }];
+  });
 }
 
 function parsePlan(lines: readonly Line[]): PartitionOffset[] {

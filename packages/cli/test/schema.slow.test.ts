@@ -109,7 +109,7 @@ test('schema get changes only whitespace', async () => {
 
 test('a schema on standard input is decoded like a file', async () => {
   const schema = '{"const":"café"}';
-  for (const input of [Buffer.from(schema, 'latin1'), Buffer.from(`\ufeff${schema}`, 'utf16le')]) {
+  for (const input of [Buffer.from(`\ufeff${schema}`), Buffer.from(`\ufeff${schema}`, 'utf16le')]) {
     assert.equal((await run('schema register accents-value - --type json', input)).code, 0);
     assert.equal((await run('schema get accents-value -o kafka')).stdout, `${schema}\n`);
   }

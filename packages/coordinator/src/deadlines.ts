@@ -5,7 +5,8 @@
  * minus all broker stalls (a long event-loop turn, a paused process). A stall thus postpones every deadline, because no
  * heartbeats could be received during it (D7).
  */
-import { assert, MinHeap, sometimes } from '@jackdaw/base';
+import { assert, sometimes } from '@jackdaw/base';
+import TinyQueue from 'tinyqueue';
 import { maxTickIntervalMs, stallThresholdMs } from './limits.ts';
 
 /** A timer that can be armed, rescheduled and canceled. `Deadlines.runDue` disarms it and then runs `callback`. */
@@ -42,11 +43,13 @@ interface HeapNode {
   deadline: Deadline | null;
 }
 
+const byTime = (a: HeapNode, b: HeapNode): number => a.atMs - b.atMs;
+
 /** Stale nodes are swept when the heap exceeds this size and more than half of it is stale. */
 const sweepThreshold = 1_024;
 
 export class Deadlines {
-  readonly #heap = new MinHeap<HeapNode>([], (a, b) => a.atMs - b.atMs);
+  #heap = new TinyQueue([], byTime);
   #armed = 0;
   #stalledMs = 0;
   #lastSeenMs: number | null = null;
@@ -109,7 +112,9 @@ export class Deadlines {
     deadline.atMs = Number.POSITIVE_INFINITY;
     this.#armed--;
     detachNode(deadline);
-    if (this.#heap.size > Math.max(sweepThreshold, 2 * this.#armed)) this.#heap.retain((node) => node.deadline !== null);
+    if (this.#heap.length <= Math.max(sweepThreshold, 2 * this.#armed)) return;
+    const live = this.#heap.data.filter((node) => node.deadline !== null);
+    this.#heap = new TinyQueue(live, byTime);
   }
 
   #push(deadline: Deadline): void {

@@ -4,6 +4,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { DerError, octets, partsOf, readValue } from './der.ts';
 import { jksMagic, readJks } from './jks.ts';
 import { decryptByPassword, UnknownSchemeError } from './password-encryption.ts';
@@ -89,9 +90,10 @@ function storedKeys(bytes: Buffer, { store, key }: StorePasswords): StoredKeys {
   const magic = bytes.length >= 4 ? bytes.readUInt32BE(0) : 0;
   if (magic === jksMagic) return readJks(bytes, store, key ?? store);
   if (magic === jceksMagic) throw new KeyStoreError(`JCEKS keystores are not supported; convert it: ${conversion}`);
-  if (bytes.includes('-----BEGIN')) return storedPem(bytes.toString('utf8'), key ?? store);
+  const text = legacyHookDecode(bytes);
+  if (text.includes('-----BEGIN')) return storedPem(text, key ?? store);
   if (bytes[0] === 0x30) return readWithEither(bytes, store ?? '', key);
-  throw new KeyStoreError(`it is not in PEM, PKCS#12 or JKS format; convert it: ${conversion}`);
+  throw new KeyStoreError(`it is not in PEM, PKCS#12 or JKS format; save PEM as UTF-8, or convert it: ${conversion}`);
 }
 
 /**

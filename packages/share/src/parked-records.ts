@@ -1,5 +1,6 @@
 /** A set of records that cannot be delivered yet, indexed by offset and by due time. */
-import { MinHeap, type Offset } from '@jackdaw/base';
+import { type Offset } from '@jackdaw/base';
+import TinyQueue from 'tinyqueue';
 
 export interface ParkedRecord {
   readonly offset: Offset;
@@ -16,8 +17,8 @@ const minDeletionsPerRebuild = 1_000;
 export class ParkedRecords {
   readonly #records = new Map<Offset, ParkedRecord>();
   /** Both heaps keep deleted records until they reach the top, or until the next rebuild. */
-  #byOffset = new MinHeap([], byOffset);
-  #byDueTime = new MinHeap([], byDueTime);
+  #byOffset = new TinyQueue([], byOffset);
+  #byDueTime = new TinyQueue([], byDueTime);
   #deletions = 0;
 
   get size(): number {
@@ -52,14 +53,14 @@ export class ParkedRecords {
     if (++this.#deletions < Math.max(minDeletionsPerRebuild, this.#records.size)) return;
     this.#deletions = 0;
     const records = [...this.#records.values()];
-    this.#byOffset = new MinHeap(records, byOffset);
-    this.#byDueTime = new MinHeap(
+    this.#byOffset = new TinyQueue(records, byOffset);
+    this.#byDueTime = new TinyQueue(
       records.filter(({ dueMs }) => dueMs < Infinity),
       byDueTime,
     );
   }
 
-  #top(heap: MinHeap<ParkedRecord>): ParkedRecord | undefined {
+  #top(heap: TinyQueue<ParkedRecord>): ParkedRecord | undefined {
     for (let top = heap.peek(); top !== undefined; top = heap.peek()) {
       if (this.#records.get(top.offset) === top) return top;
       heap.pop();

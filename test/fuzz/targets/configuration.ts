@@ -62,7 +62,7 @@ function expectUsable(error: string): void {
   const setting = /^([^=]*)=(.*?) \((?:the default|from [^)]*)\): (.+)$/u.exec(error);
   const hasLocation =
     setting !== null ||
-    /^configuration file[: ].*(line \d+|\(.+\)|must be a map|not a text file)/u.test(error) ||
+    /^configuration file[: ].*(line \d+|\(.+\)|must be a map)/u.test(error) ||
     /^.* \(from .+\): \S/u.test(error) ||
     /^.*: no such key .+\(unset it/u.test(error) ||
     /^--set .*: expected key=value$/u.test(error) ||

@@ -6,11 +6,11 @@
  * supplies the store's URL, endpoint and credentials, and the key. If neither `--from` nor a configuration gives the URL, a
  * running cluster is asked for it.
  */
-import { readFileSync } from 'node:fs';
 import type { Argv } from 'yargs';
 import { errorMessageOf } from '@jackdaw/base';
 import type { BrokerConfig, OpenPoint, Platform, PointChoice } from '@jackdaw/broker';
 import { describeBackup } from '@jackdaw/client';
+import { readTextFile, secretIn } from '@jackdaw/client/security';
 import { fromBroker } from '../broker-package.ts';
 import type { Context } from '../command.ts';
 import { CommandError, UsageError } from '../failure.ts';
@@ -155,7 +155,7 @@ async function storeOfCluster(context: Context): Promise<string> {
 
 function readKey(path: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return secretIn(readTextFile(path));
   } catch (error) {
     throw new UsageError(`--key-file: ${errorMessageOf(error)}`);
   }

@@ -6,12 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { skipJsonSpace } from '@jackdaw/base';
 import { oldTimestampWarning, readRetentionConfigs, type Cluster, type RetentionConfigs } from '@jackdaw/client';
 import type { CompressionName, Delivery, ProducerOptions, ProducerRecord } from '@jackdaw/client';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { defineCommand, type Context } from '../command.ts';
 import { CommandError, describeFailure, exitCodes, MissingName, UsageError, type ExitCode } from '../failure.ts';
 import { expectTarget } from '../find-topic.ts';
 import { duration, flag, integer, repeated, text } from '../input/options.ts';
 import { jsonRecordParser, type JsonRecord } from '../input/json-records.ts';
-import { eachLine } from '../input/lines.ts';
+import { eachLine, withoutByteOrderMark } from '../input/lines.ts';
 import { readerOptions, type ReaderOptions } from '../input/reader-options.ts';
 import { lineParser, parseHeader } from '../input/record-reader.ts';
 import { jsonText } from '../output/output.ts';
@@ -158,6 +159,14 @@ interface InputRecord {
 /** Lines that are probably not meant as they are read. Each kind is reported once, and the records are sent unchanged. */
 const lineWarnings = [
   {
+    applies: (line: Buffer, number: number): boolean => number === 1 && getBOMEncoding(line) !== null,
+    text: 'starts with a byte-order mark, but plain lines are sent unchanged; to read the input as text, add -f %v',
+  },
+  {
+    applies: (line: Buffer, number: number): boolean => number === 1 && getBOMEncoding(line) === null && line.includes(0),
+    text: 'has a NUL byte, and is sent unchanged; if the input is text in UTF-16, convert it to UTF-8',
+  },
+  {
     applies: (line: Buffer): boolean => line.includes('\r'),
     text: "has a carriage return, which does not end a record; if it should, pipe the input through tr '\\r' '\\n'",
   },
@@ -183,12 +192,12 @@ async function* records(context: Context, source: Source): AsyncGenerator<InputR
   );
   const warnings = new Set(source.format === 'json' || (source.file === undefined && context.stdin.isTTY) ? [] : lineWarnings);
   let number = 0;
-  for await (const line of eachLine(input, context.signal)) {
+  for await (const line of eachLine(input, context.signal, hasParts ? withoutByteOrderMark : undefined)) {
     number++;
     // Skip empty lines, which often end a file, when lines must be parsed for a key, headers or JSON.
     if (source.format === 'json' ? skipJsonSpace(line, 0) === line.length : line.length === 0 && hasParts) continue;
     for (const warning of warnings)
-      if (warning.applies(line) && warnings.delete(warning)) context.out.warn(`line ${number} ${warning.text}`);
+      if (warning.applies(line, number) && warnings.delete(warning)) context.out.warn(`line ${number} ${warning.text}`);
     const record = atLine(number, () => {
       const { headers, key, value, ...position } = parse(line);
       return { ...position, ...encode({ headers: [...source.fixedHeaders, ...headers], key: source.fixedKey ?? key, value }) };

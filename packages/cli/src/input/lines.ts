@@ -4,8 +4,9 @@
  * Only \n and \r\n end a line, because JSON may contain other Unicode line separators. Lines are returned as raw bytes.
  */
 import type { Readable } from 'node:stream';
+import { TextDecoder } from 'node:util';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { UsageError } from '../failure.ts';
-import { stripBom } from './encoding.ts';
 
 /**
  * The maximum line length. It exceeds any broker's record size limit, and keeps a file without newlines from exhausting memory.
@@ -21,7 +22,7 @@ type Chunks = AsyncIterable<Buffer>;
 export async function* eachLine(
   input: Readable,
   signal: AbortSignal,
-  convert: (chunks: Chunks) => Chunks = stripBom,
+  convert: (chunks: Chunks) => Chunks = (chunks) => chunks,
 ): AsyncGenerator<Buffer, void> {
   /** The chunks of the current, unfinished line. */
   let open: Buffer[] = [];
@@ -40,6 +41,24 @@ export async function* eachLine(
     if (openBytes > maxLineBytes) throw new UsageError(`a line has more than ${maxLineBytes} bytes`);
   }
   if (open.length > 0 && !signal.aborted) yield Buffer.concat(open);
+}
+
+/** Drops a byte-order mark, and converts the UTF-16 that it may announce to UTF-8. Other bytes are unchanged. */
+export async function* withoutByteOrderMark(chunks: Chunks): Chunks {
+  /** The first bytes, until there are enough to hold a mark or a typed line. */
+  let start: Buffer | null = Buffer.alloc(0);
+  let decoder: TextDecoder | null = null;
+  for await (let chunk of chunks) {
+    if (start !== null) {
+      start = Buffer.concat([start, chunk]);
+      if (start.length < 3 && !start.includes(lineFeed)) continue;
+      const encoding = getBOMEncoding(start);
+      if (encoding !== null && encoding !== 'utf-8') decoder = new TextDecoder(encoding);
+      [chunk, start] = [start.subarray(encoding === 'utf-8' ? 3 : 0), null];
+    }
+    yield decoder === null ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
+  }
+  yield start === null ? Buffer.from(decoder?.decode() ?? '') : Buffer.from(getBOMEncoding(start) === null ? start : []);
 }
 
 /** Replaces \r\n and a lone \r with \n, so that lines end where Java's `BufferedReader` ends them. Other bytes are unchanged. */

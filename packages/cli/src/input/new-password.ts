@@ -4,12 +4,13 @@
  */
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline/promises';
-import { text as textOf } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { Writable } from 'node:stream';
 import type { Argv } from 'yargs';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes, UsageError } from '../failure.ts';
 import { text } from './options.ts';
+import { validText } from './valid-text.ts';
 
 export interface PasswordArgs {
   readonly password: string | undefined;
@@ -34,7 +35,7 @@ export async function newPassword(context: Context, args: PasswordArgs, user: st
 
 /** Reads the password from a file or standard input, without the trailing newline. */
 async function readPassword(context: Context, file: string): Promise<string> {
-  const content = file === '-' ? await textOf(context.stdin) : await readFile(file, 'utf8');
+  const content = validText(await (file === '-' ? buffer(context.stdin) : readFile(file)), '--password-file');
   const password = content.replace(/\r?\n$/, '');
   if (/[\r\n]/.test(password)) throw new UsageError('--password-file: the file has more than one line');
   return password;

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { readKeyStore, type KeyStore } from '@jackdaw/pki';
+import { decodeText } from '@jackdaw/client/security';
 import { UsageError } from '../failure.ts';
 import { mirrorSettings } from './connection-keys.ts';
 
@@ -18,11 +19,7 @@ export function keptProperties(properties: ReadonlyMap<string, string>): Map<str
   const kept = new Map([...properties].filter(([name, value]) => mirrorSettings.has(name) && value !== ''));
   for (const [location, text] of pemFiles) {
     const file = properties.get(location);
-    if (file !== undefined && !kept.has(text))
-      kept.set(
-        text,
-        read(location, file, (bytes) => bytes.toString()),
-      );
+    if (file !== undefined && !kept.has(text)) kept.set(text, read(location, file, decodeText));
   }
   const trust = storeOf(properties, 'truststore');
   if (trust !== null) {

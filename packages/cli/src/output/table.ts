@@ -5,6 +5,7 @@
  * client-supplied text (topics, keys, client ids) are escaped, because they could move the cursor or forge lines.
  */
 import { maxOf } from '@jackdaw/base';
+import { eastAsianWidth } from 'get-east-asian-width';
 import { paintNothing, type Paint, type Tone } from './style.ts';
 
 export interface Column<Row> {
@@ -97,19 +98,5 @@ function characterWidth(character: string): number {
   const code = character.codePointAt(0) as number;
   if (code < 0x300) return 1;
   if (/^[\p{Mn}\p{Me}\p{Cf}]$/u.test(character)) return 0;
-  return isWide(code) ? 2 : 1;
-}
-
-function isWide(code: number): boolean {
-  return (
-    (code >= 0x1100 && code <= 0x115f) ||
-    (code >= 0x2e80 && code <= 0xa4cf) ||
-    (code >= 0xac00 && code <= 0xd7a3) ||
-    (code >= 0xf900 && code <= 0xfaff) ||
-    (code >= 0xfe30 && code <= 0xfe6f) ||
-    (code >= 0xff00 && code <= 0xff60) ||
-    (code >= 0xffe0 && code <= 0xffe6) ||
-    (code >= 0x1f300 && code <= 0x1faff) ||
-    (code >= 0x20000 && code <= 0x3fffd)
-  );
+  return eastAsianWidth(code);
 }

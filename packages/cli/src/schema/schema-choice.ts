@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import type { RecordPart } from '@jackdaw/client';
 import type { DataCodec, SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { CommandError, UsageError } from '../failure.ts';
-import { decodeSchema } from '../input/encoding.ts';
+import { schemaText } from '../input/valid-text.ts';
 import type { NewSchema, StoredSchemas } from './stored-schemas.ts';
 
 export interface SchemaChoice {
@@ -77,7 +77,7 @@ export function newSchema({ option, text, type }: SchemaChoice): NewSchema {
   if (!isText && !existsSync(text)) {
     throw new UsageError(`${option}: file not found: ${text}`, 'expected latest, an id, a file or an inline schema');
   }
-  const schema = isText ? text : decodeSchema(readFileSync(text));
+  const schema = isText ? text : schemaText(readFileSync(text), text);
   return { type: type === undefined ? typeOf(schema, isText ? '' : text) : typeNamed(type), text: schema };
 }
 

@@ -3,10 +3,11 @@
  */
 import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import type { Argv } from 'yargs';
 import type { Context } from '../command.ts';
 import { UsageError } from '../failure.ts';
-import { decodeSchema } from '../input/encoding.ts';
+import { schemaText } from '../input/valid-text.ts';
 import { flag, repeated, text } from '../input/options.ts';
 import { registryOption } from './registry-client.ts';
 
@@ -58,7 +59,7 @@ export async function readSchema({ file, type, reference = [] }: SchemaArguments
     throw new UsageError('no schema specified: pass a file, or pipe one to standard input', 'for example order.avsc');
   }
   const schemaType = type === undefined ? (typesByExtension.get(extname(file ?? '').toLowerCase()) ?? 'AVRO') : typeNamed(type);
-  const schema = isFile ? readFile(file) : await readAll(context.stdin);
+  const schema = isFile ? readFile(file) : schemaText(await buffer(context.stdin), 'standard input');
   if (schema.trim() === '') throw new UsageError(`${isFile ? file : 'standard input'} is empty`);
   return { schema, schemaType, references: reference.map(referenceIn) };
 }
@@ -77,15 +78,9 @@ function referenceIn(given: string): SentSchema['references'][number] {
 
 function readFile(file: string): string {
   try {
-    return decodeSchema(readFileSync(file));
+    return schemaText(readFileSync(file), file);
   } catch (error) {
     if (error instanceof UsageError) throw error;
     throw new UsageError(`${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`);
   }
-}
-
-async function readAll(input: AsyncIterable<Buffer>): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of input) chunks.push(chunk);
-  return decodeSchema(Buffer.concat(chunks));
 }

@@ -4,8 +4,9 @@
 import { errorMessageOf } from '@jackdaw/base';
 import { electLeaders, type TopicPartition } from '@jackdaw/client';
 import { ErrorCode, int32Max } from '@jackdaw/protocol';
+import { readFileSync } from 'node:fs';
 import { CommandError, UsageError } from '../failure.ts';
-import { readTextFile } from '../input/encoding.ts';
+import { validText } from '../input/valid-text.ts';
 import { parseInteger } from '../input/quantities.ts';
 import { isId, isRecord } from '../moves/plan-file.ts';
 import { adminConnection, connectionOptions } from './connection-options.ts';
@@ -72,7 +73,7 @@ function partitionsOf(args: ScriptArgs): TopicPartition[] | null {
 }
 
 function readPartitions(file: string): TopicPartition[] {
-  const text = readTextFile(file);
+  const text = validText(readFileSync(file), file);
   let json: unknown;
   try {
     json = JSON.parse(text);

@@ -5,6 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { readTextFile } from '@jackdaw/client/security';
 import { isWindows } from '../dev/process-identity.ts';
 import { exitCodes, UsageError, type ExitCode } from '../failure.ts';
 import { parseProperties } from '../input/properties.ts';
@@ -56,7 +57,7 @@ function configOf({ args, directory }: RunningProcess, key: string): string | un
   const override = args.findLast((arg) => arg.startsWith(`${key}=`));
   if (override !== undefined) return override.slice(key.length + 1);
   const file = args.includes('--config') ? resolve(directory, args[args.indexOf('--config') + 1] ?? '') : '';
-  return existsSync(file) ? parseProperties(readFileSync(file, 'utf8')).get(key)?.trim() : undefined;
+  return existsSync(file) ? parseProperties(readTextFile(file)).get(key)?.trim() : undefined;
 }
 
 /** Omits the child processes of `--brokers`, which their supervisor stops. */

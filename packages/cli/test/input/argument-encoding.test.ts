@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { decodeSchema } from '../../src/input/encoding.ts';
+import { schemaText } from '../../src/input/valid-text.ts';
 
 const program = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));
 
@@ -17,8 +17,10 @@ test('invalid UTF-8 is rejected, but a real replacement character is not', { ski
   assert.match(produce('\\357\\277\\275'), /no topic specified/);
 });
 
-test('a schema in a Windows code page is rejected', () => {
-  assert.throws(() => decodeSchema(Buffer.from('"\u0080"', 'latin1')), /neither UTF-8 nor Latin-1, at byte 2/);
-  assert.equal(decodeSchema(Buffer.from('"é"', 'latin1')), '"é"');
-  assert.equal(decodeSchema(Buffer.from('"\u0080€"')), '"\u0080€"');
+test('an invalid byte in a schema is an error that names the line, unless it is in a comment', () => {
+  const latin1 = (text: string): string => schemaText(Buffer.from(text, 'latin1'), 'a.proto');
+  assert.throws(() => latin1('/* é\n */\noption a = "http://é";'), { message: /^a\.proto: line 3 is not valid UTF-8/ });
+  assert.equal(latin1("// l'été\nmessage A {}"), "// l'\ufffdt\ufffd\nmessage A {}");
+  assert.equal(schemaText(Buffer.from('"\ufffd€"'), 'a.avsc'), '"\ufffd€"');
+  assert.equal(schemaText(Buffer.from('\ufeff"é"', 'utf16le'), 'a.avsc'), '"é"');
 });

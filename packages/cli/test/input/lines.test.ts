@@ -4,21 +4,21 @@
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
 import { test } from 'node:test';
-import { eachLine } from '../../src/input/lines.ts';
+import { eachLine, withoutByteOrderMark } from '../../src/input/lines.ts';
 import { lineParser } from '../../src/input/record-reader.ts';
 import { formatWriter, jsonWriter, kafkaWriter } from '../../src/output/record-format.ts';
 
 const never = new AbortController().signal;
 
 /** Returns the lines as Latin-1 strings, and asserts that they are the same for different chunk sizes. */
-async function linesOf(bytes: Buffer): Promise<string[]> {
+async function linesOf(bytes: Buffer, convert?: typeof withoutByteOrderMark): Promise<string[]> {
   const results: string[][] = [];
   for (const size of [1, 3, Math.max(1, bytes.length)]) {
     const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_unused, i) =>
       bytes.subarray(i * size, (i + 1) * size),
     );
     const lines: string[] = [];
-    for await (const line of eachLine(Readable.from(chunks), never)) lines.push(line.toString('latin1'));
+    for await (const line of eachLine(Readable.from(chunks), never, convert)) lines.push(line.toString('latin1'));
     results.push(lines);
   }
   assert.deepEqual(results[0], results[2]);
@@ -38,22 +38,26 @@ test('only \\n and \\r\\n end a line', async () => {
   assert.deepEqual(await linesOf(Buffer.from('a\n')), ['a']);
 });
 
-test('a byte-order mark is dropped, UTF-16 is converted to UTF-8, and other bytes are preserved', async () => {
+test('plain lines keep all their bytes, including a byte-order mark', async () => {
+  for (const line of ['\xef\xbb\xbfa', '\xff\xfea\0', 'a\0b\0', 'caf\xe9'])
+    assert.deepEqual(await linesOf(Buffer.from(`${line}\n`, 'latin1')), [line]);
+});
+
+test('for parsed lines, a byte-order mark is dropped, UTF-16 is converted to UTF-8, and other bytes are preserved', async () => {
   const text = 'a é 😀\nb';
   const utf8 = text.split('\n').map((line) => Buffer.from(line).toString('latin1'));
   const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
-  assert.deepEqual(await linesOf(Buffer.from(`\ufeff${text}`)), utf8);
-  assert.deepEqual(await linesOf(utf16), utf8);
-  assert.deepEqual(await linesOf(Buffer.from(utf16).swap16()), utf8);
-  assert.deepEqual(await linesOf(Buffer.from('caf\xe9\n\xff\x00\xfe', 'latin1')), ['caf\xe9', '\xff\x00\xfe']);
-  await assert.rejects(linesOf(Buffer.from('abc\n', 'utf16le')), /UTF-16 without a byte-order mark/);
-  await assert.rejects(linesOf(Buffer.from([0xff, 0xfe, 0, 0, 97, 0, 0, 0])), /UTF-32/);
+  for (const bytes of [Buffer.from(`\ufeff${text}`), utf16, Buffer.from(utf16).swap16()])
+    assert.deepEqual(await linesOf(bytes, withoutByteOrderMark), utf8);
+  for (const line of ['a', 'caf\xe9\xff\0'])
+    assert.deepEqual(await linesOf(Buffer.from(line, 'latin1'), withoutByteOrderMark), [line]);
+  assert.deepEqual(await linesOf(utf16.subarray(0, 2), withoutByteOrderMark), []);
 });
 
 test('a typed line is yielded immediately, and aborting ends the iteration', async () => {
   const input = new PassThrough();
   const stop = new AbortController();
-  const lines = eachLine(input, stop.signal);
+  const lines = eachLine(input, stop.signal, withoutByteOrderMark);
   for (const line of ['a\n', '\n', 'é\n']) {
     input.write(line);
     assert.equal((await lines.next()).value?.toString(), line.trimEnd());

@@ -38,6 +38,7 @@ test('wide characters take two cells and combining marks none', () => {
   assert.equal(displayWidth('日本'), 4);
   assert.equal(displayWidth('e\u0301'), 1);
   assert.equal(displayWidth('★'), 1);
+  assert.equal(displayWidth('✅'), 2);
 });
 
 test('control characters in cluster data are escaped', () => {

@@ -10,6 +10,7 @@ import { errorMessageOf } from '@jackdaw/base';
 import { javaProperties } from './java-properties.ts';
 import { parsePropertiesFile } from './properties-file.ts';
 import type { Resolved } from './resolved.ts';
+import { secretIn } from './text-file.ts';
 
 export interface ProviderSources {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -182,7 +183,7 @@ function fromFile(argument: string, sources: ProviderSources, allowed: Param): F
   const splits = splitsOf(argument);
   if (splits.length === 0) return readSecret({ what, path: argument }, sources, allowed);
   const entries = splits.map(({ path, key }): Found => {
-    const text = readSecret({ what, path }, sources, allowed);
+    const text = readSecret({ what, path }, sources, allowed, (whole) => whole);
     if (!text.ok) return text;
     const parsed = parsePropertiesFile(text.value);
     if (!parsed.ok) return failure(`${what}: ${path} is not a valid properties file: ${parsed.error}`);
@@ -233,11 +234,16 @@ function firstGood(found: readonly Found[]): Found {
   return found.find(({ ok }) => ok) ?? found[0] ?? failure('the reference is empty');
 }
 
-/** Reads a secret from a file, dropping the trailing newline. */
-function readSecret({ what, path }: { what: string; path: string }, { readFile }: ProviderSources, allowed: Param): Found {
+/** Reads a file and returns what `extract` finds in its text. By default, the whole file is one secret. */
+function readSecret(
+  { what, path }: { what: string; path: string },
+  { readFile }: ProviderSources,
+  allowed: Param,
+  extract = secretIn,
+): Found {
   if (!isWithin(path, allowed.value)) return failure(`${what}: ${allowed.name}=${allowed.value} does not allow ${path}`);
   try {
-    return { ok: true, value: readFile(path).replace(/\r?\n$/, '') };
+    return { ok: true, value: extract(readFile(path)) };
   } catch (cause) {
     return failure(`${what}: cannot read ${path} (${errorMessageOf(cause)})`);
   }

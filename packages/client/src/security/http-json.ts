@@ -8,6 +8,7 @@ import type { IncomingMessage } from 'node:http';
 import type { ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { openRequest, printableReason, reasonIn, routeNoteOf, secretsOf, type HttpProxy } from '@jackdaw/proxy';
+import { decodeText } from './text-file.ts';
 
 export interface JsonRequest {
   readonly url: string;
@@ -36,7 +37,7 @@ const maxResponseBytes = 1024 * 1024;
 /** Returns the parsed JSON response, or the file's contents for a `file:` URL. Rejects with {@link HttpError}. */
 export async function requestJson(request: JsonRequest): Promise<unknown> {
   const url = new URL(request.url);
-  const text = url.protocol === 'file:' ? await readFile(fileURLToPath(url), 'utf8') : await fetchText(url, request);
+  const text = url.protocol === 'file:' ? decodeText(await readFile(fileURLToPath(url))) : await fetchText(url, request);
   try {
     return JSON.parse(text);
   } catch {

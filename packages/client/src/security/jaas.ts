@@ -2,6 +2,7 @@
  * Parses JAAS configuration, both inline (`sasl.jaas.config`) and in files with named sections (`KafkaServer { … };`). The
  * login module classes are never loaded.
  */
+import { encodingProblem, withoutComments } from './text-file.ts';
 
 export interface LoginModule {
   /** The Java class name, whose last component identifies the SASL mechanism. */
@@ -29,6 +30,8 @@ export function parseJaasLine(text: string): LoginModule {
 
 /** Parses a JAAS file and returns the login modules of each named section. */
 export function parseJaasFile(text: string): Map<string, readonly LoginModule[]> {
+  const problem = encodingProblem(withoutComments(text));
+  if (problem !== null) throw new JaasError(problem);
   const tokens = new Tokens(text);
   const contexts = new Map<string, readonly LoginModule[]>();
   while (!tokens.isAtEnd) {

@@ -13,6 +13,7 @@ import { loginParameters, type LoginParameters } from './login-parameters.ts';
 import type { OpenIdSettings } from './openid.ts';
 import { ClientSecurityError, TrackedSettings } from './settings.ts';
 import { providerTlsOptions, withFallbackTrust } from './tls-options.ts';
+import { decodeText, secretIn } from './text-file.ts';
 
 export interface OAuthLoginOptions {
   /** True if a remote client chose the properties, as for a mirror. Its JAAS options must not make the broker open files. */
@@ -74,7 +75,7 @@ function endpointTokens(
   if (!/^(https?|file):/i.test(url) || !URL.canParse(url))
     throw new ClientSecurityError(`${urlKey} must be a URL that begins with https://, http:// or file:/`);
   // A token file is never cached, because another process can replace it at any time.
-  if (/^file:/i.test(url)) return async () => (await readFile(new URL(url), 'utf8')).trim();
+  if (/^file:/i.test(url)) return async () => secretIn(decodeText(await readFile(new URL(url)))).trim();
   // Validate the settings now, instead of during the first login.
   newRequest();
   return accessTokens({ url, newRequest, tls: tlsFor(url), proxy, ...timing(properties) });

@@ -2,6 +2,9 @@
  * Parses the java.util.Properties format, including line continuations, escapes and all three separators, so that Kafka's
  * configuration files mean the same here. The exception is a Windows path such as `C:\kafka\logs`, which keeps its backslashes.
  */
+import { Properties } from 'properties-file/parser';
+import { unescapeContent } from 'properties-file/unescape';
+import { encodingProblem } from './text-file.ts';
 
 export interface PropertyEntry {
   readonly name: string;
@@ -14,13 +17,23 @@ export type ParsedFile =
   | { readonly ok: true; readonly entries: PropertyEntry[] }
   | { readonly ok: false; readonly error: string };
 
+/**
+ * Stands in for `\u` while the library splits the file. The library would reject the path `C:\users`, and its error names no
+ * line. Decoded text never has an unpaired surrogate, so the replacement can be undone.
+ */
+const hiddenEscape = '\\\udc00';
+
 export function parsePropertiesFile(text: string): ParsedFile {
   const entries: PropertyEntry[] = [];
-  for (const { content, line, isContinued } of logicalLines(text)) {
-    const { name, value } = splitEntry(content);
+  for (const property of new Properties(text.replaceAll('\\u', hiddenEscape)).getProperties()) {
+    const { startingLineNumber: line, endingLineNumber, rawLines } = property;
+    const problem = encodingProblem(rawLines.join('\n'), line);
+    if (problem !== null) return { ok: false, error: problem };
+    const name = property.escapedKey.replaceAll(hiddenEscape, '\\u');
+    const value = property.escapedValue.replaceAll(hiddenEscape, '\\u');
     const windowsPath = windowsPathIn(value);
     // A path that ends in a backslash has swallowed the next line.
-    if (windowsPath !== null && (isContinued || !pathKey.test(name))) {
+    if (windowsPath !== null && (endingLineNumber > line || !pathKey.test(name))) {
       const hint = `write ${windowsPath.replaceAll('\\', '/')}`;
       return { ok: false, error: `line ${line}: a backslash starts an escape sequence, and is not a path separator; ${hint}` };
     }
@@ -66,52 +79,16 @@ const pathKey = /\.(?:dirs?|file|location|path)$/;
 
 const brokenEscape = '\\u must be followed by four hexadecimal digits';
 
-/** Yields logical lines, joining those that end in an odd number of backslashes. Comments and blank lines are skipped. */
-function* logicalLines(text: string): Generator<{ content: string; line: number; isContinued: boolean }> {
-  const lines = text.replace(/^\uFEFF/, '').split(/\r\n|\n|\r/);
-  let content: string | null = null;
-  let start = 0;
-  for (const [index, raw] of lines.entries()) {
-    const line = raw.replace(/^[ \t\f]+/, '');
-    // A comment can only start at the beginning of a logical line.
-    if (content === null && (line === '' || line.startsWith('#') || line.startsWith('!'))) continue;
-    if (content === null) start = index + 1;
-    let end = line.length;
-    while (end > 0 && line[end - 1] === '\\') end--;
-    const continues = (line.length - end) % 2 === 1;
-    content = (content ?? '') + (continues ? line.slice(0, -1) : line);
-    if (continues) continue;
-    yield { content, line: start, isContinued: start <= index };
-    content = null;
-  }
-  if (content !== null) yield { content, line: start, isContinued: false };
-}
-
-/** Splits a line at the first unescaped `=`, `:` or whitespace, dropping the separator and the whitespace around it. */
-function splitEntry(content: string): { name: string; value: string } {
-  let end = 0;
-  while (end < content.length && !/[=: \t\f]/.test(content[end] ?? '')) end += content[end] === '\\' ? 2 : 1;
-  const name = content.slice(0, end);
-  const value = content.slice(end).replace(/^[ \t\f]*[=:]?[ \t\f]*/, '');
-  return { name, value };
-}
-
 /** Finds an unescaped Windows path such as `C:\data`, which unescaping would silently turn into `C:data`. */
 function windowsPathIn(value: string): string | null {
   return /(?:^|,\s*)([A-Za-z]:(?:\\[^\\,]+)+)/.exec(value)?.[1] ?? null;
 }
 
-const escapes: ReadonlyMap<string, string> = new Map([
-  ['t', '\t'],
-  ['n', '\n'],
-  ['r', '\r'],
-  ['f', '\f'],
-]);
-
+/** Returns null if an escape is malformed. */
 function unescape(text: string): string | null {
-  if (/\\u(?![0-9a-fA-F]{4})/.test(text.replaceAll('\\\\', ''))) return null;
-  return text.replace(/\\(u[0-9a-fA-F]{4}|[^])/g, (_, escaped: string) => {
-    if (escaped.length === 5) return String.fromCharCode(Number.parseInt(escaped.slice(1), 16));
-    return escapes.get(escaped) ?? escaped;
-  });
+  try {
+    return unescapeContent(text);
+  } catch {
+    return null;
+  }
 }

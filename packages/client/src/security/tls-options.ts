@@ -7,6 +7,7 @@ import { KeyStoreError, readKeyStore, readPem, type KeyStore } from '@jackdaw/pk
 import { openSslCipher, protocolRange } from './ciphers.ts';
 import { ClientSecurityError, type TrackedSettings } from './settings.ts';
 import { trustOptions } from './trust.ts';
+import { decodeText } from './text-file.ts';
 
 type Properties = Pick<TrackedSettings, 'get'>;
 
@@ -94,7 +95,7 @@ function storeIn(properties: Properties, locationKey: string, passwordKey: strin
 /** Returns the contents of the file that a setting names. */
 export function textIn(properties: Properties, key: string): string | undefined {
   const file = existingFile(properties, key);
-  return file === undefined ? undefined : readFile(key, file).toString();
+  return file === undefined ? undefined : decodeText(readFile(key, file));
 }
 
 function existingFile(properties: Properties, key: string): string | undefined {

@@ -5,7 +5,8 @@
  * process. The threads' numbers of active tasks differ by one at most. Each stateful task then gets its standbys in the same way,
  * each in a different process.
  */
-import { MinHeap, expectDefined } from '@jackdaw/base';
+import { expectDefined } from '@jackdaw/base';
+import TinyQueue from 'tinyqueue';
 import type { TaskOffsets } from './group.ts';
 import type { TaskRoles } from './member.ts';
 import { addTask, eachTask } from './tasks.ts';
@@ -174,10 +175,10 @@ function findThreadWithState({ previousOwner, candidates, holders }: Task, hasRo
 function placeOnLeastLoaded(tasks: readonly Task[], processes: readonly Process[], copies: number): void {
   const queues = processes.map((process) => ({
     process,
-    threads: new MinHeap(process.threads, (a, b) => a.load - b.load || a.index - b.index),
+    threads: new TinyQueue([...process.threads], (a, b) => a.load - b.load || a.index - b.index),
   }));
-  const byLoad = new MinHeap(
-    queues,
+  const byLoad = new TinyQueue(
+    [...queues],
     (a, b) =>
       (a.threads.peek()?.load ?? 0) - (b.threads.peek()?.load ?? 0) ||
       a.process.load / a.process.threads.length - b.process.load / b.process.threads.length ||

@@ -6,6 +6,7 @@
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
 import { isUuid } from '@jackdaw/protocol';
 import { join } from 'node:path';
+import { getProperties } from 'properties-file';
 import { replaceFile, replaceFileNow } from './checkpoint-file.ts';
 import { cleanShutdownFile, metaPropertiesFile } from './file-names.ts';
 import { readSmallFile, StorageError, type Fs } from '../disk/fs.ts';
@@ -25,12 +26,11 @@ export function readMetaProperties(fs: Fs, directory: string): MetaProperties | 
   const path = join(directory, metaPropertiesFile);
   const bytes = readSmallFile(fs, path);
   if (bytes === null) return null;
-  // An editor may have added a byte order mark.
-  const values = parseProperties(utf8Decode(bytes).replace(/^\ufeff/, ''));
-  const clusterId = values.get('cluster.id');
-  const nodeId = Number(values.get('node.id'));
-  const directoryId = values.get('directory.id');
-  const isValid = values.get('version') === '1' && Number.isInteger(nodeId);
+  const values = parseProperties(utf8Decode(bytes));
+  const clusterId = values['cluster.id'];
+  const nodeId = Number(values['node.id']);
+  const directoryId = values['directory.id'];
+  const isValid = values['version'] === '1' && Number.isInteger(nodeId);
   if (!isValid || clusterId === undefined || !isPlainText(clusterId) || directoryId === undefined || !isUuid(directoryId)) {
     const message = `${path} is invalid: expected version 1 with cluster.id, node.id and directory.id`;
     throw new StorageError('corrupt', path, message, new SyntaxError(message));
@@ -73,14 +73,13 @@ export function expectSameOwner(
   }
 }
 
-/** Parses the `key=value` lines of a Java properties file, handling comments and backslash escapes in values. */
-function parseProperties(text: string): Map<string, string> {
-  const values = new Map<string, string>();
-  for (const line of text.split(/\r?\n/)) {
-    const match = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]\s*(\S.*)?$/.exec(line);
-    if (match !== null) values.set(match[1] ?? '', (match[2] ?? '').replaceAll(/\\(.)/g, '$1'));
+/** Returns no properties for a text with a malformed escape. */
+function parseProperties(text: string): Partial<Record<string, string>> {
+  try {
+    return getProperties(text);
+  } catch {
+    return {};
   }
-  return values;
 }
 
 function escapeValue(value: string): string {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { editDistance, nearestName } from '@jackdaw/base';
+import { nearestName } from '@jackdaw/base';
 import fc from 'fast-check';
 import {
   brokerConfigKeys,
@@ -316,18 +316,6 @@ test('a misspelled name gets a suggestion, and an unrelated one does not', () =>
   assert.equal(nearestName('num.partitons', brokerConfigKeys.keys()), 'num.partitions');
   assert.equal(nearestName('advertized.listeners', brokerConfigKeys.keys()), 'advertised.listeners');
   assert.equal(nearestName('qqqq', brokerConfigKeys.keys()), null);
-});
-
-test('the edit distance is a metric', () => {
-  const word = fc.string({ maxLength: 8 });
-  fc.assert(
-    fc.property(word, word, word, (a, b, c) => {
-      assert.equal(editDistance(a, b), editDistance(b, a));
-      assert.equal(editDistance(a, b) === 0, a === b);
-      assert.ok(editDistance(a, c) <= editDistance(a, b) + editDistance(b, c));
-    }),
-    { numRuns: 200 },
-  );
 });
 
 test('parsing never throws, and the canonical form of a valid value is valid', () => {

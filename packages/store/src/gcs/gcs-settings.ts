@@ -8,6 +8,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { errorMessageOf } from '@jackdaw/base';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import {
   expectAtMostOne,
   parseEndpoint,
@@ -68,7 +69,7 @@ function keyFile(path: string, subject: string): GoogleTokenSource {
     throw new SettingError('gcsCredentialsPath', `${subject} must be given by its path, not its content`);
   let text: string;
   try {
-    text = readFileSync(path, 'utf8');
+    text = legacyHookDecode(readFileSync(path));
   } catch (error) {
     throw new SettingError('gcsCredentialsPath', `${subject} cannot be read: ${errorMessageOf(error)}`);
   }

@@ -5,6 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { errorMessageOf } from '@jackdaw/base';
 import { routeNoteOf, type HttpProxy } from '@jackdaw/proxy';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { StoreError } from '../object-store.ts';
 import { StoreCalls, type StoreCall } from '../store-calls.ts';
 import { exchange, type HttpRequest, type HttpResponse } from './http-exchange.ts';
@@ -84,7 +85,7 @@ export class CredentialCache<Credentials extends { readonly expiresMs: number }>
 /** Reads a token or a key. Call this for every renewal, because Kubernetes rotates such files. */
 export async function readSecretFile(path: string): Promise<string> {
   try {
-    return (await readFile(path, 'utf8')).trim();
+    return legacyHookDecode(await readFile(path)).trim();
   } catch (cause) {
     throw new StoreError('denied', `cannot read the token or key for the store: ${errorMessageOf(cause)}`, { cause });
   }

@@ -5,11 +5,11 @@
  * appends them with its own initial records. After that, the file has no effect.
  */
 import { randomBytes } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decodeRecordBatch, encodeRecordBatch, scramIterations, scramMechanisms, type AccessRecord } from '@jackdaw/metadata';
 import { readSmallFile, StorageError, type Fs } from '@jackdaw/log';
-import { saltedPassword } from '@jackdaw/client/security';
+import { readTextFile, saltedPassword, secretIn } from '@jackdaw/client/security';
+import { errorMessageOf } from '@jackdaw/base';
 import { scramKeys } from './scram-keys.ts';
 import type { ScramMechanism } from './credentials.ts';
 
@@ -72,9 +72,17 @@ async function saltedOf(
     return bytesOf(fields, 'saltedpassword');
   }
   const file = fields.get('password-file');
-  const password = file === undefined ? (fields.get('password') ?? '') : (await readFile(file, 'utf8')).replace(/\r?\n$/, '');
+  const password = file === undefined ? (fields.get('password') ?? '') : passwordIn(file);
   if (password === '') throw new RangeError('--add-scram: the password is empty');
   return derive(password);
+}
+
+function passwordIn(file: string): string {
+  try {
+    return secretIn(readTextFile(file));
+  } catch (error) {
+    throw new RangeError(`--add-scram: cannot read ${file} (${errorMessageOf(error)})`);
+  }
 }
 
 /** Parses fields as Kafka's tool does: splits at commas and strips the quotes around a value. */

@@ -2,7 +2,6 @@
  * Parses and validates one listener's SASL settings: mechanisms, users in JAAS configs and files, and the identity provider.
  * Nothing is fetched or derived here.
  */
-import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
 import { errorMessageOf } from '@jackdaw/base';
 import {
@@ -11,6 +10,7 @@ import {
   parseJaasFile,
   parseJaasLine,
   providerTlsOptions,
+  readTextFile,
   TrackedSettings,
   type LoginModule,
 } from '@jackdaw/client/security';
@@ -171,7 +171,7 @@ function loginModule(settings: ListenerSettings, mechanism: string): LoginModule
   if (module !== null && matchesMechanism(module)) return module;
   const file = settings.string('jackdaw.jaas.file');
   if (file === null) return null;
-  const contexts = parsed('jackdaw.jaas.file', () => parseJaasFile(readFileSync(file, 'utf8')));
+  const contexts = parsed('jackdaw.jaas.file', () => parseJaasFile(readTextFile(file)));
   const modules = contexts.get(`${settings.listener.toLowerCase()}.KafkaServer`) ?? contexts.get('KafkaServer') ?? [];
   const found = modules.find(matchesMechanism);
   return found === undefined ? null : withValues(found, settings);

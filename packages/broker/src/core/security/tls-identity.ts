@@ -9,6 +9,7 @@ import type { X509Certificate } from 'node:crypto';
 import { errorMessageOf, maxOf, minOf } from '@jackdaw/base';
 import type { BrokerKey, StringKey } from '@jackdaw/metadata';
 import { KeyStoreError, readKeyStore, readPem, type KeyEntry, type KeyStore } from '@jackdaw/pki';
+import { readTextFile } from '@jackdaw/client/security';
 import type { ListenerSettings } from './listener-settings.ts';
 
 export interface TlsIdentity {
@@ -98,7 +99,7 @@ function isDirectory(path: string): boolean {
 
 function readKeyFile(path: string): Buffer {
   if (!isDirectory(path)) return readFileSync(path);
-  return Buffer.concat(secretFiles.flatMap((name) => [readFileSync(join(path, name)), Buffer.from('\n')]));
+  return Buffer.from(secretFiles.map((name) => readTextFile(join(path, name))).join('\n'));
 }
 
 export function trustStoreOf(settings: ListenerSettings): KeyStore | null {

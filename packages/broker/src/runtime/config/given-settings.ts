@@ -6,6 +6,7 @@ import { errorMessageOf } from '@jackdaw/base';
 import {
   ConfigProviders,
   expandJavaProperties,
+  secretIn,
   type ParsedValue,
   type PropertyEntry,
   type ProviderSources,
@@ -69,7 +70,7 @@ interface ConfigFile {
 
 function readConfigFile(path: string | undefined, { readFile }: ProviderSources): ConfigFile {
   if (path === undefined) return { entries: [], error: null };
-  const text = readSecretFile(path, readFile);
+  const text = tryRead(path, readFile);
   if (!text.ok) return { entries: [], error: `configuration file: ${text.error}` };
   const parsed = parseConfigFile(path, text.value);
   return parsed.ok ? { ...parsed, error: null } : { entries: [], error: `configuration file ${path}: ${parsed.error}` };
@@ -126,7 +127,7 @@ function addVariables(settings: Settings, entries: readonly EnvironmentEntry[], 
       );
     }
     if (variable.startsWith('KAFKA_CFG_')) aliased.push(variable);
-    const text = isFile ? readSecretFile(value, readFile) : { ok: true as const, value };
+    const text = isFile ? tryRead(value, (path) => secretIn(readFile(path))) : { ok: true as const, value };
     if (text.ok) settings.add({ name, value: text.value, origin: { source: 'env', place: variable }, isSecretItself: isFile });
     // An unreadable `*_CREDENTIALS` file is not an error. Kafka's images read these variables only if a listener uses TLS, so a
     // stale one may be left over.
@@ -162,10 +163,9 @@ function addFlags(settings: Settings, flags: readonly Flag[]): void {
   }
 }
 
-/** Reads a file and strips the trailing newline that editors add. */
-function readSecretFile(path: string, readFile: ProviderSources['readFile']): ParsedValue {
+function tryRead(path: string, readFile: ProviderSources['readFile']): ParsedValue {
   try {
-    return { ok: true, value: readFile(path).replace(/\r?\n$/, '') };
+    return { ok: true, value: readFile(path) };
   } catch (cause) {
     return { ok: false, error: `cannot read ${path} (${errorMessageOf(cause)})` };
   }

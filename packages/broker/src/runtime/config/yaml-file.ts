@@ -4,8 +4,8 @@
  * altered.
  */
 
-import { isMap, isScalar, isSeq, LineCounter, parseDocument, type Node, type Pair } from 'yaml';
-import type { ParsedFile, PropertyEntry } from '@jackdaw/client/security';
+import { isMap, isScalar, isSeq, Lexer, LineCounter, parseDocument, type Node, type Pair } from 'yaml';
+import { encodingProblem, type ParsedFile, type PropertyEntry } from '@jackdaw/client/security';
 
 /** No key has this many parts, so deeper nesting is an error. */
 const maxDepth = 16;
@@ -19,6 +19,8 @@ export function parseYamlFile(content: string): ParsedFile {
   // Disable the library's pretty errors and duplicate key check, which can take minutes on a large file.
   const options = { schema: 'failsafe', lineCounter, uniqueKeys: false, prettyErrors: false } as const;
   const document = parseDocument(text, options);
+  const problem = encodingProblem(withoutYamlComments(text));
+  if (problem !== null) return { ok: false, error: problem };
   const [error] = document.errors;
   if (error !== undefined) {
     const { line, col } = lineCounter.linePos(error.pos[0]);
@@ -33,6 +35,10 @@ export function parseYamlFile(content: string): ParsedFile {
   flattenMap(document.contents.items, '', flattening);
   if (flattening.error !== null) return { ok: false, error: flattening.error };
   return { ok: true, entries: flattening.entries };
+}
+
+function withoutYamlComments(text: string): string {
+  return Array.from(new Lexer().lex(text), (token) => (token.startsWith('#') ? '' : token)).join('');
 }
 
 interface Flattening {

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { brokerConfigKeys } from '@jackdaw/metadata';
-import { decodeText, parseConfigFile } from '../../../src/runtime/config/config-file.ts';
+import { parseConfigFile } from '../../../src/runtime/config/config-file.ts';
 import { parseEndpoints, parseProtocolMap, parseVoters } from '../../../src/runtime/config/endpoints.ts';
 import { environmentName, readEnvironment } from '../../../src/runtime/config/environment.ts';
-import { parsePropertiesFile, type ParsedFile } from '@jackdaw/client/security';
+import { decodeText, parsePropertiesFile, type ParsedFile } from '@jackdaw/client/security';
 import { parseYamlFile } from '../../../src/runtime/config/yaml-file.ts';
 
 function pairs(parsed: ParsedFile): [string, string][] {
@@ -52,7 +52,10 @@ test('properties entries record their line number, and an invalid escape is an e
     parsed.entries.map(({ line }) => line),
     [1, 3],
   );
-  assert.equal(parsePropertiesFile('a=\\u12').ok, false);
+  assert.deepEqual(parsePropertiesFile('a=\\\\u\nb=\\u12'), {
+    ok: false,
+    error: 'line 2: \\u must be followed by four hexadecimal digits',
+  });
 });
 
 test('YAML may be nested or dotted, and keeps the text of its scalars', () => {
@@ -109,25 +112,28 @@ test('YAML accepts CR, CRLF and LF line endings', () => {
   assert.match(properties.error, /key=value belong in a \.properties file/);
 });
 
-test('a file may be in UTF-8, in UTF-16 as Windows PowerShell writes it, or in Latin-1', () => {
-  const text = 'broker.rack=Gerät';
-  const littleEndian = Buffer.from(text, 'utf16le');
-  const bigEndian = Buffer.from(littleEndian).swap16();
-  const mark = (bytes: Buffer, ...first: number[]): Buffer => Buffer.concat([Buffer.from(first), bytes]);
-  const forms = [
-    Buffer.from(text),
-    Buffer.from(text, 'latin1'),
-    littleEndian,
-    bigEndian,
-    mark(littleEndian, 0xff, 0xfe),
-    mark(bigEndian, 0xfe, 0xff),
-    mark(Buffer.from(text), 0xef, 0xbb, 0xbf),
-  ];
-  for (const bytes of forms) assert.equal(decodeText(bytes), text, bytes.toString('hex'));
-  assert.equal(decodeText(Buffer.from('7')), '7');
-  const binary = parseConfigFile('c.properties', 'a=1\0');
-  assert.ok(!binary.ok);
-  assert.match(binary.error, /not a text file/);
+test('a file may be in UTF-8, or in UTF-16 with a byte-order mark, as Windows PowerShell writes it', () => {
+  const text = 'broker.rack: Gerät';
+  const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
+  for (const bytes of [Buffer.from(text), Buffer.from(`\ufeff${text}`), utf16, Buffer.from(utf16).swap16()])
+    for (const file of ['c.properties', 'c.yaml'])
+      assert.deepEqual(pairs(parseConfigFile(file, decodeText(bytes))), [['broker.rack', 'Gerät']]);
+});
+
+test('an invalid byte is harmless in a comment, and elsewhere an error that names the line', () => {
+  for (const file of ['c.properties', 'c.yaml']) {
+    const parse = (text: string, encoding: BufferEncoding) => parseConfigFile(file, decodeText(Buffer.from(text, encoding)));
+    assert.deepEqual(pairs(parse('# Gerät\nnode.id: 1\n', 'latin1')), [['node.id', '1']]);
+    assert.deepEqual(parse('# Gerät\r\nnode.id: 1\r\nbroker.rack: "a #ä"\r\n', 'latin1'), {
+      ok: false,
+      error: 'line 3 is not valid UTF-8; save the file as UTF-8',
+    });
+    assert.deepEqual(parse('node.id: 1\n', 'utf16le'), {
+      ok: false,
+      error: 'line 1 has a NUL byte, as in UTF-16 or a binary file; save the file as UTF-8',
+    });
+  }
+  assert.deepEqual(pairs(parsePropertiesFile('a=\\ufffd\\u0000')), [['a', '\ufffd\0']]);
 });
 
 test('YAML that is not a plain map of keys is rejected', () => {

@@ -2,10 +2,10 @@
  * `jackdaw partition reassign`: executes a plan in the JSON format of kafka-reassign-partitions.
  */
 import { buffer } from 'node:stream/consumers';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { defineCommand, type Context } from '../../command.ts';
 import { UsageError, type ExitCode } from '../../failure.ts';
-import { readTextFile } from '../../input/encoding.ts';
+import { validText } from '../../input/valid-text.ts';
 import { text } from '../../input/options.ts';
 import { cancelMoves, executeMoves, readSituation } from '../../moves/execute.ts';
 import { expectPlainCancel, withMoveOptions } from '../../moves/move-options.ts';
@@ -40,5 +40,5 @@ export const command = defineCommand({
 });
 
 async function readPlan({ stdin }: Context, file: string): Promise<string> {
-  return file === '-' ? (await buffer(stdin)).toString() : readTextFile(file);
+  return file === '-' ? validText(await buffer(stdin), 'standard input') : validText(readFileSync(file), file);
 }

@@ -3,12 +3,12 @@
  * renewal.
  */
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { flag, repeated, text } from '../../input/options.ts';
-import { certificateEntries, newCertificate } from '@jackdaw/client/security';
+import { certificateEntries, newCertificate, readTextFile } from '@jackdaw/client/security';
 import { propertiesText, writeSecretFiles } from '../../security/secret-files.ts';
 
 export const command = defineCommand({
@@ -54,7 +54,7 @@ export const command = defineCommand({
 
 function readAuthority(directory: string, name: string): string {
   const path = join(directory, name);
-  if (existsSync(path)) return readFileSync(path, 'utf8');
+  if (existsSync(path)) return readTextFile(path);
   throw new CommandError('NO_AUTHORITY', `file not found: ${path}`, {
     hint: 'set --dir to the directory that `jackdaw security init` created',
   });
@@ -68,7 +68,7 @@ function hostsOf(path: string): string[] {
   if (!existsSync(path)) {
     throw new CommandError('NOT_FOUND', `cannot renew ${path}: file not found`, { hint: 'omit --renew to create it' });
   }
-  const pem = readFileSync(path, 'utf8');
+  const pem = readTextFile(path);
   const names = new X509Certificate(pem.slice(pem.indexOf('-----BEGIN CERTIFICATE'))).subjectAltName ?? '';
   return names.split(', ').flatMap((name) => /^(?:DNS|IP Address):(.+)$/.exec(name)?.[1] ?? []);
 }

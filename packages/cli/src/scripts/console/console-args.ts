@@ -1,9 +1,9 @@
 /**
  * Reads the options that the console producer and consumer share, under their current or deprecated names.
  */
+import { readTextFile } from '@jackdaw/client/security';
 import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
-import { readTextFile } from '../../input/encoding.ts';
 import { parseProperties } from '../../input/properties.ts';
 import { parsePairs } from '../../input/quantities.ts';
 import { findTypoTarget } from '../../input/suggest.ts';

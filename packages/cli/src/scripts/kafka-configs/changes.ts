@@ -1,8 +1,8 @@
 /**
  * Reads the changes of `kafka-configs --alter`.
  */
+import { readTextFile } from '@jackdaw/client/security';
 import { UsageError } from '../../failure.ts';
-import { readTextFile } from '../../input/encoding.ts';
 import { parseProperties } from '../../input/properties.ts';
 import type { ScriptArgs } from '../script-args.ts';
 

@@ -4,8 +4,9 @@
 import { resolve } from 'node:path';
 import { errorMessageOf, expectDefined, Prng } from '@jackdaw/base';
 import { int32Max } from '@jackdaw/protocol';
+import { readFileSync } from 'node:fs';
 import { UsageError } from '../../failure.ts';
-import { readTextFile } from '../../input/encoding.ts';
+import { validText } from '../../input/valid-text.ts';
 import { parseInteger } from '../../input/quantities.ts';
 import type { Output } from '../../output/output.ts';
 import { expectOneAction } from '../option-rules.ts';
@@ -51,7 +52,7 @@ function valueGenerator(args: ScriptArgs, random: Prng, out: Output): (index: nu
   }
   const file = resolve(args.required(option));
   out.line(`Reading payloads from: ${file}`);
-  const lines = readTextFile(file).split(delimiterOf(args));
+  const lines = validText(readFileSync(file), file).split(delimiterOf(args));
   if (lines.at(-1) === '') lines.pop();
   if (lines.length === 0) throw new UsageError(`--payload-file: ${file} is empty`);
   out.line(`Number of records read: ${lines.length}`);
