@@ -9,7 +9,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { alterConfigs, mirroredPartitions, Producer, type Cluster, type MirroredPartition } from '@jackdaw/client';
+import { alterConfigs, describeMirrors, Producer, type Cluster, type MirroredPartition } from '@jackdaw/client';
 import { until } from '@jackdaw/harness';
 import { BenchCluster } from '../cluster/bench-cluster.ts';
 import { jackdawPageCache } from '../cluster/jackdaw.ts';
@@ -40,7 +40,10 @@ async function writeToEach(cluster: Cluster): Promise<void> {
 }
 
 async function untilMirrored(cluster: Cluster, isDone: (copies: readonly MirroredPartition[]) => boolean): Promise<void> {
-  const check = async (): Promise<boolean> => isDone(await mirroredPartitions(cluster));
+  const check = async (): Promise<boolean> => {
+    const topics = (await describeMirrors(cluster)).flatMap((mirror) => mirror.topics);
+    return isDone(topics.flatMap(({ partitions }) => partitions));
+  };
   await until('the mirror is done', check, { timeoutMs: side.startTimeoutMs, intervalMs: 2_000 });
 }
 

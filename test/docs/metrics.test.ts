@@ -13,7 +13,7 @@ import {
   alterShareOffsets,
   apis,
   commitOffsets,
-  mirroredPartitions,
+  describeMirrors,
   sidelineBroker,
   TransactionalProducer,
 } from '@jackdaw/client';
@@ -91,7 +91,7 @@ async function copyTopics(): Promise<void> {
   const settings = { 'bootstrap.servers': source.bootstrapServers, topics: 'payments' };
   const changes = Object.entries(settings).map(([key, value]) => ({ key, value, operation: 'set' as const }));
   assert.equal((await alterConfigs(client, { type: 'mirror', name: 'old' }, changes)).error, undefined);
-  await cluster.waitFor('the copy', async () => (await mirroredPartitions(client))[0]?.logEndOffset === 1);
+  await cluster.waitFor('the copy', async () => (await describeMirrors(client))[0]?.topics[0]?.partitions[0]?.logEndOffset === 1);
 }
 
 /** Pushes a producer's metrics, so that the metrics of clients are exposed. */

@@ -4,17 +4,9 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
-import {
-  commitOffsets,
-  createTopics,
-  describeConfigs,
-  fetchOffsets,
-  mirroredPartitions,
-  Producer,
-  TransactionalProducer,
-} from '@jackdaw/client';
+import { commitOffsets, createTopics, describeConfigs, fetchOffsets, Producer, TransactionalProducer } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
-import { endOf, isCopied, mirror, promote, recordsOf, twoClusters } from './two-clusters.ts';
+import { endOf, isCopied, mirror, mirroredPartitions, promote, recordsOf, twoClusters } from './two-clusters.ts';
 
 test('a topic is mirrored with its offsets, transactions and groups, and clients continue after promotion', async (context) => {
   const { source, target, from, to } = await twoClusters(context);

@@ -2,18 +2,10 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
-import {
-  alterConfigs,
-  commitOffsets,
-  createTopics,
-  deleteTopics,
-  fetchOffsets,
-  mirroredPartitions,
-  TransactionalProducer,
-} from '@jackdaw/client';
+import { alterConfigs, commitOffsets, createTopics, deleteTopics, fetchOffsets, TransactionalProducer } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
 import { asKafka11 } from './older-source.ts';
-import { endOf, isCopied, mirror, promote, recordsOf, twoClusters } from './two-clusters.ts';
+import { endOf, isCopied, mirror, mirroredPartitions, promote, recordsOf, twoClusters } from './two-clusters.ts';
 
 test('records, transactions, configs and groups are mirrored from Kafka 1.1', async (context) => {
   const { source, from, to } = await twoClusters(context);

@@ -5,7 +5,6 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expectDefined } from '@jackdaw/base';
 import {
   alterMirrorTopics,
   apis,
@@ -17,7 +16,6 @@ import {
   type Cluster,
 } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
-import { jackdawVersionFeature, supportedFeatures } from '@jackdaw/metadata';
 import { maxSourceSessions, mirrorStatus } from '@jackdaw/mirror';
 import { errorName } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
@@ -56,33 +54,6 @@ test('promote cancels itself while the source is being written, and succeeds onc
   await target.produce('orders', ['here']);
   await expect('verify old', 0);
   await expect('delete old', 0);
-});
-
-test('below jackdaw.version 3, promote checks by itself that the source is idle', async (context) => {
-  // A new cluster starts at the highest level that its brokers support.
-  const feature = expectDefined(
-    supportedFeatures.find(({ name }) => name === jackdawVersionFeature),
-    'it is supported',
-  );
-  const original = { ...feature };
-  Object.assign(feature, { maxSupportedVersion: 2 });
-  context.after(() => Object.assign(feature, original));
-  const { source, to, expect } = await migration(context);
-  await source.createTopic('orders', { partitions: 1 });
-  await expect(`create old --source ${source.bootstrapServers}`, 0);
-  await untilCaughtUp(to, 1);
-  const stop = new AbortController();
-  const writing = (async () => {
-    for (; !stop.signal.aborted; await sleep(500)) await source.produce('orders', ['late']);
-  })();
-  try {
-    await expect('promote old', 1, /the source of orders-0 is still being written; nothing was promoted/);
-  } finally {
-    stop.abort();
-    await writing;
-  }
-  await expect('promote old', 0, /orders +open to clients/);
-  await expect('delete old', 0, /topics that are already promoted cannot be checked/);
 });
 
 test('status, promote and delete name a selected topic that has no copy', async (context) => {

@@ -10,13 +10,12 @@ import {
   deleteTopics,
   fetchOffsets,
   listOffsets,
-  mirroredPartitions,
   Producer,
   type Cluster,
 } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
-import { endOf, isCopied, mirror, promote, recordsOf, twoClusters } from './two-clusters.ts';
+import { endOf, isCopied, mirror, mirroredPartitions, promote, recordsOf, twoClusters } from './two-clusters.ts';
 
 const problemOf = async (cluster: Cluster): Promise<string> => (await mirroredPartitions(cluster))[0]?.problem ?? '';
 

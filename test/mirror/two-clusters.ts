@@ -1,7 +1,7 @@
 /** Helpers for tests with a source cluster and a target cluster that mirrors it. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { alterConfigs, Consumer, describeConfigs, listOffsets, type Cluster } from '@jackdaw/client';
+import { alterConfigs, Consumer, describeConfigs, describeMirrors, listOffsets, type Cluster } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
 import { startCluster } from '@jackdaw/testing';
 
@@ -19,6 +19,14 @@ export async function mirror(to: Cluster, settings: Record<string, string>): Pro
   const changes = Object.entries(all).map(([key, value]) => ({ key, value, operation: 'set' as const }));
   const { error } = await alterConfigs(to, { type: 'mirror', name: 'old' }, changes);
   assert.equal(error, undefined, error?.message);
+}
+
+export async function mirroredTopics(to: Cluster) {
+  return (await describeMirrors(to)).flatMap(({ topics }) => topics);
+}
+
+export async function mirroredPartitions(to: Cluster) {
+  return (await mirroredTopics(to)).flatMap(({ partitions }) => partitions);
 }
 
 export async function endOf(cluster: Cluster, topic: string, partition = 0): Promise<number> {

@@ -29,7 +29,7 @@ test('--acls warns without an authorizer, and the status lists unenforced ACLs',
   const create = `create old --source ${source.bootstrapServers} --acls`;
   const unenforced = /this cluster has no authorizer/;
   const remedy = /authorizer\.class\.name.*drop --acls/;
-  await expect(`${create} --force --dry-run`, 0, unenforced, remedy);
+  await expect(`${create} --dry-run`, 0, unenforced, remedy);
   assert.deepEqual(await listMirrors(to), []);
 
   await expect(create, 0, unenforced, remedy);

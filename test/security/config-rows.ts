@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { alterConfigs, describeConfigs, describeMirrorSource, fetchMirrorSource, mirroredTopics } from '@jackdaw/client';
+import { alterConfigs, describeConfigs, describeMirrors, describeMirrorSource, fetchMirrorSource } from '@jackdaw/client';
 import { allow, type Configs, type Rows, type Tenants } from './tenants.ts';
 
 const denied = 'CLUSTER_AUTHORIZATION_FAILED';
@@ -92,32 +92,22 @@ export const configRows: Rows = {
     assert.equal(await ops.alter(mirrorOf('partial'), paused(tenants)), 'NONE');
     const names = ['partial.a', 'partial.b'];
     for (const name of names) assert.equal(await admin.createTopic(name, { ...copy, 'mirror.name': 'partial' }), 'NONE');
-    await cluster.waitFor('the leaders', async () => {
-      return (await mirroredTopics(admin.kafka, 'partial')).filter(({ partitions }) => partitions.length > 0).length === 2;
-    });
-    const listed = async (only?: readonly string[]): Promise<string[]> =>
-      (await mirroredTopics(ops.kafka, 'partial', only)).map(({ topic }) => topic);
+    const listed = async ({ kafka }: typeof ops): Promise<string[]> =>
+      (await describeMirrors(kafka, { mirror: 'partial' })).flatMap(({ topics }) => topics.map(({ topic }) => topic));
+    await cluster.waitFor('the topics', async () => (await listed(admin)).length === 2);
+    await assert.rejects(listed(ops), { codeName: 'CLUSTER_AUTHORIZATION_FAILED' });
     const acls = [
       allow('ops', 'DESCRIBE', 'CLUSTER:kafka-cluster'),
       allow('ops', 'DESCRIBE', 'TOPIC:partial.a'),
       allow('ops', 'ALTER_CONFIGS', 'TOPIC:partial.a'),
     ];
     await grant(...acls);
-    await assert.rejects(listed(), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
-    assert.deepEqual(await listed(['partial.a']), ['partial.a']);
+    assert.deepEqual(await listed(ops), names);
     assert.equal(
       await ops.console.errorOf('POST', '/mirrors/partial/promote', { isNow: true }),
       '403 TOPIC_AUTHORIZATION_FAILED',
     );
-    const needed = [allow('ops', 'DESCRIBE', 'TOPIC:partial.b'), allow('ops', 'DESCRIBE_CONFIGS', 'TOPIC:partial.b')];
-    for (const acl of needed) {
-      await grant(acl);
-      await assert.rejects(listed(names), /DESCRIBE and DESCRIBE_CONFIGS .* are missing on partial\.b$/);
-      await revoke(acl);
-    }
-    await grant(...needed);
-    assert.deepEqual(await listed(names), names);
-    await revoke(...acls, ...needed);
+    await revoke(...acls);
   },
 
   'Read a mirror’s source with `jackdaw mirror verify`': async (tenants) => {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
-import { alterConfigs, apis, describeConfigs, mirroredPartitions } from '@jackdaw/client';
+import { alterConfigs, apis, describeConfigs, describeMirrors } from '@jackdaw/client';
 import { issueCertificate } from '@jackdaw/pki';
 import { startCluster } from '@jackdaw/testing';
 import { root } from '../tidy/source-tree.ts';
@@ -187,10 +187,7 @@ test('the other APIs that describe the cluster return no secret', async () => {
   }
   expectNoSecret('users', await kafka.callAny(apis.describeUserScramCredentials, { users: null }));
   expectNoSecret('resources', await kafka.callAny(apis.listConfigResources, { resourceTypes: [2, 4, 64] }));
-  expectNoSecret(
-    'mirror progress',
-    await mirroredPartitions(kafka, { topics: [{ topic: 'copy', partitions: [0] }], onSilent: () => undefined }),
-  );
+  expectNoSecret('mirror progress', await describeMirrors(kafka));
 });
 
 test('the console, the gateway and the metrics return no secret', async () => {
@@ -293,10 +290,8 @@ test('a stored mirror whose token file is not on the allow-list loads, stays dis
   );
   const remedy = /is not allowed: add it to jackdaw\.mirror\.allowed\.urls/;
   await cluster.waitFor('the log says why', () => Promise.resolve(remedy.test(cluster.logs())));
-  const [partition] = await mirroredPartitions(client, {
-    topics: [{ topic: 'copy', partitions: [0] }],
-    onSilent: () => undefined,
-  });
+  const topics = (await describeMirrors(client, { topics: ['copy'] })).flatMap((status) => status.topics);
+  const partition = topics[0]?.partitions[0];
   assert.match(partition?.problem ?? '', remedy);
   assert.deepEqual(received, []);
 });

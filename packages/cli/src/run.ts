@@ -117,7 +117,7 @@ function openContext({ args, hasGracefulShutdown, connect: connectSelected }: Se
     };
     if (connectSelected !== undefined) return connectSelected(clientOptions, settings.properties);
     const { Cluster: ClusterClass } = await import('@jackdaw/client');
-    return ClusterClass.connect(clientOptions);
+    return ClusterClass.connect({ ...clientOptions, rejectsOldClusters: options.acceptsOldCluster !== true });
   };
   const context: Context = {
     out,

@@ -12,11 +12,9 @@ import {
   GroupConsumer,
   ShareConsumer,
   TransactionalProducer,
-  updateFeatures,
   type Cluster,
   type GroupLag,
 } from '@jackdaw/client';
-import { jackdawVersionFeature, supportedFeatures } from '@jackdaw/metadata';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { viewGroup } from '../src/group-view.ts';
 import { fetchedLagOf } from '../src/lag/fetched-lag.ts';
@@ -190,26 +188,6 @@ test('a group without progress is stuck if it has members, and stopped if it has
   } finally {
     await consumer.close();
   }
-});
-
-test('below jackdaw.version 3 the CLI measures the time lag, until the level is raised', async (context) => {
-  // A new cluster starts at the highest level that its brokers support.
-  const feature = supportedFeatures.find(({ name }) => name === jackdawVersionFeature) ?? assert.fail();
-  const original = { ...feature };
-  Object.assign(feature, { maxSupportedVersion: 2 });
-  const old = await startCluster({ topics: { orders: { partitions: 1 } } }).finally(() => Object.assign(feature, original));
-  context.after(() => old.stop());
-  const oldClient = await old.client();
-  await old.produce('orders', [{ value: 'x', timestamp: Date.now() - 3 * hourMs }]);
-  await commitOffsets(oldClient, 'billing', { offsets: [{ topic: 'orders', partition: 0, offset: 0 }] });
-  assert.equal(await describeGroupLag(oldClient, 'billing'), null);
-  const { stdout, stderr } = await jackdaw(['group', 'list', '--stuck-after', '1m', '-b', old.bootstrapServers]);
-  assert.match(stdout, /^billing .* 1 +3h/m);
-  assert.match(stderr, /--stuck-after has no effect/);
-  await old.broker(1).stop();
-  await old.broker(1).start();
-  await updateFeatures(oldClient, [{ name: jackdawVersionFeature, level: 3 }], {});
-  await old.waitFor('a measurement', async () => (await describeGroupLag(oldClient, 'billing'))?.lag === 1);
 });
 
 test('the lag of an offline partition is unknown, and so is the total', async () => {

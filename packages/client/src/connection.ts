@@ -5,9 +5,10 @@
  * connection, and its owner opens a new one.
  */
 import { asError, type Timer } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, type ApiVersionsResponse } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
 import { ResponseDiscardedError } from './call-gate.ts';
+import { expectSupportedLevel } from './cluster-level.ts';
 import { ConnectionError, TimeoutError, UnsupportedError } from './errors.ts';
 import { FrameDecoder } from './framing.ts';
 import { formatAddress, type ResolvedOptions } from './options.ts';
@@ -112,8 +113,9 @@ export class Connection {
     const onAbort = (): void => connection.close();
     signal?.addEventListener('abort', onAbort, { once: true });
     try {
-      await connection.#negotiate();
+      const versions = await connection.#negotiate();
       connection.#expectBroker();
+      if (options.rejectsOldClusters) expectSupportedLevel(connection.address, versions);
       await connection.#authenticate();
       return connection;
     } catch (error) {
@@ -340,7 +342,7 @@ export class Connection {
    * Sends ApiVersions at our highest version. A broker that does not support that version responds in v0 with
    * UNSUPPORTED_VERSION and its own range (KIP-511), and the request is repeated within that range.
    */
-  async #negotiate(): Promise<void> {
+  async #negotiate(): Promise<ApiVersionsResponse> {
     const draft = { clientSoftwareName: 'jackdaw', clientSoftwareVersion: softwareVersion };
     let version = newestVersionOf(apis.apiVersions);
     for (let attempt = 0; attempt < 2; attempt++) {
@@ -348,7 +350,7 @@ export class Connection {
       const errorCode = frame.length >= 6 ? frame.readInt16BE(4) : ErrorCode.UNSUPPORTED_VERSION;
       const body = decodeResponse(apis.apiVersions, errorCode === ErrorCode.UNSUPPORTED_VERSION ? 0 : version, frame);
       this.#versions = new Map(body.apiKeys.map((key) => [key.apiKey, { min: key.minVersion, max: key.maxVersion }]));
-      if (errorCode === 0) return;
+      if (errorCode === 0) return body;
       version = Math.min(version, this.#versions.get(apiKeyOf(apis.apiVersions))?.max ?? 0);
     }
     throw new UnsupportedError(`${this.address} supports no compatible version of ApiVersions`);

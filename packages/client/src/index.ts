@@ -216,15 +216,7 @@ export {
   type FeatureDescriptions,
   type FeatureUpdate,
 } from './admin/features.ts';
-export {
-  listMirrors,
-  mirroredPartitions,
-  mirroredTopics,
-  mirrorLag,
-  problemOf,
-  type MirroredPartition,
-  type MirroredTopic,
-} from './admin/mirrors.ts';
+export { listMirrors, mirrorLag, problemOf, type MirroredPartition, type MirroredTopic } from './admin/mirrors.ts';
 export {
   describeMirrors,
   mirrorTopicStatusOf,

@@ -50,6 +50,8 @@ export interface ClientOptions {
   readonly retryBackoffMs?: number;
   /** Metadata older than this is fetched again before use; default 5 min. */
   readonly metadataMaxAgeMs?: number;
+  /** Fails every request to a Jackdaw cluster below `jackdaw.version` 7. Default false. */
+  readonly rejectsOldClusters?: boolean;
   /** Compression for records; without it only uncompressed batches can be written and read. */
   readonly codecs?: Codecs;
   /** TLS with Node's options; absent means a plain connection. */
@@ -70,6 +72,7 @@ export interface ResolvedOptions {
   readonly deadlineMs: number;
   readonly retryBackoffMs: number;
   readonly metadataMaxAgeMs: number;
+  readonly rejectsOldClusters: boolean;
   readonly codecs: Codecs | undefined;
   readonly tls: ConnectionOptions | undefined;
   readonly sasl: SaslOptions | undefined;
@@ -88,6 +91,7 @@ export function resolveOptions(options: ClientOptions): ResolvedOptions {
     deadlineMs: options.deadlineMs ?? 60_000,
     retryBackoffMs: options.retryBackoffMs ?? 100,
     metadataMaxAgeMs: options.metadataMaxAgeMs ?? 300_000,
+    rejectsOldClusters: options.rejectsOldClusters ?? false,
     codecs: options.codecs,
     tls: options.tls,
     sasl: options.sasl,

@@ -37,6 +37,39 @@ test('ApiVersions is retried with a lower version if the broker does not support
   await broker.close();
 });
 
+for (const [cluster, maxVersion, level, error] of [
+  ['Apache Kafka', null, null, null],
+  ['a cluster at jackdaw.version 7', 7, 7, null],
+  ['a newer cluster', 9, 9, null],
+  [
+    '0.8.0 at a lower level',
+    7,
+    6,
+    /has jackdaw\.version 6, but this client needs at least 7; raise it with `jackdaw cluster features upgrade`/,
+  ],
+  ['0.8.0 without a level', 7, null, /has jackdaw\.version 0, .*raise it/],
+  ['0.7.0', 6, 6, /has jackdaw\.version 6, .*upgrade the brokers to 0\.8\.0/],
+] as const) {
+  test(`rejectsOldClusters ${error === null ? 'accepts' : 'rejects'} ${cluster}`, async (context) => {
+    const name = 'jackdaw.version';
+    const broker = await startFakeBroker(({ respond }) => {
+      respond({
+        errorCode: 0,
+        apiKeys: [],
+        supportedFeatures: maxVersion === null ? [] : [{ name, minVersion: 0, maxVersion }],
+        finalizedFeaturesEpoch: 1,
+        finalizedFeatures: level === null ? [] : [{ name, minVersionLevel: level, maxVersionLevel: level }],
+      });
+      return true;
+    });
+    context.after(() => broker.close());
+    (await open(broker.address)).close();
+    const opening = open(broker.address, { rejectsOldClusters: true });
+    if (error === null) (await opening).close();
+    else await assert.rejects(opening, { codeName: 'UNSUPPORTED_VERSION', message: error });
+  });
+}
+
 test('the highest common version is used, and an unsupported API causes an UnsupportedError', async () => {
   const broker = await startFakeBroker(() => false);
   const connection = await open(broker.address);

@@ -94,7 +94,7 @@ function checkNotEmpty({ topics }: MirrorSourceListing, { name }: MirrorStatus):
 }
 
 /** Reports the mirror's last known lag when the source cannot be reached. That lag is a lower bound for the missing records. */
-export function lastKnownLag({ topics }: MirrorStatus): Finding[] {
+function lastKnownLag({ topics }: MirrorStatus): Finding[] {
   return topics.flatMap((copy): Finding[] => {
     const lag = mirrorLag(copy);
     if (lag === 0) return [];

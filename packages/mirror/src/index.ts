@@ -15,7 +15,7 @@ export type { CopyProgress } from './partition-copy.ts';
 export type { FinishedCopy, GroupKey, LocalOffset, NewMirroredTopic, TargetCluster, TargetTopic, TopicCopy } from './target.ts';
 export { isBlocking, promotionObstacles, promotionRemarks } from './promotion-obstacles.ts';
 export { isClusterSpecific, settingsToCopy, skippedSettings, type LocalConfigs } from './topic-settings.ts';
-export { compareInventories, lastKnownLag } from './compare-inventories.ts';
+export { compareInventories } from './compare-inventories.ts';
 export type { Finding, FindingCode, LocalInventory, SourceInventory } from './findings.ts';
 export type { ScanProgress } from './scan-monitor.ts';
 export { topicConfigsError } from './source-denials.ts';

@@ -45,10 +45,7 @@ export interface Verification {
 const maxIdleWaitMs = 10_000;
 const pollMs = 500;
 
-/**
- * Compares what the mirror selects at its source with this cluster. Rejects with UnsupportedError if all brokers run release
- * 0.3.0.
- */
+/** Compares what the mirror selects at its source with this cluster. */
 export async function verifyMirror(cluster: Cluster, mirror: string, options: VerifyOptions): Promise<Verification> {
   const { topics: names, isDeep = false } = options;
   const status = await (options.waitsForIdle === true ? statusWhenIdle : mirrorStatus)(cluster, mirror, names);

@@ -20,6 +20,7 @@ export function toClientOptions({ brokers, tls = false, sasl, clientId = 'jackda
     bootstrapServers: brokers,
     clientId,
     codecs: nodeCodecs,
+    rejectsOldClusters: true,
     ...(tls !== false && { tls: tls === true ? {} : tls }),
     ...(sasl !== undefined && { sasl: toClientSasl(sasl) }),
   };

@@ -4,15 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  deleteTopics,
-  listOffsets,
-  mirroredTopics,
-  problemOf,
-  Producer,
-  TransactionalProducer,
-  type Cluster,
-} from '@jackdaw/client';
+import { deleteTopics, listOffsets, problemOf, Producer, TransactionalProducer, type Cluster } from '@jackdaw/client';
+import { mirroredTopics } from '../../mirror/two-clusters.ts';
 import { recordsOf } from './compare.ts';
 import { createAtSource, runCommand, until, type Stage } from './stage.ts';
 
@@ -109,7 +102,7 @@ async function expectStopAndCopyAgain(
   const { to } = stage;
   await until(`the stop of ${topic}`, async () => {
     await sleep(500);
-    return (await mirroredTopics(to, null)).some((one) => one.topic === topic && problem.test(problemOf(one) ?? ''));
+    return (await mirroredTopics(to)).some((one) => one.topic === topic && problem.test(problemOf(one) ?? ''));
   });
   await runCommand(stage, 'jackdaw mirror status kafka');
   assert.equal(await endOf(to, topic), copied, `${topic} keeps what was copied, and gets nothing else`);
@@ -126,7 +119,7 @@ async function write(cluster: Cluster, topic: string, { value, count }: { value:
 
 function whenCopied({ from, to }: Stage, topic: string): Promise<true> {
   return until(`the copy of ${topic}`, async () => {
-    const isThere = (await mirroredTopics(to, null)).some((one) => one.topic === topic);
+    const isThere = (await mirroredTopics(to)).some((one) => one.topic === topic);
     return isThere && (await endOf(from, topic)) === (await endOf(to, topic));
   });
 }

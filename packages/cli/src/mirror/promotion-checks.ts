@@ -2,15 +2,14 @@
  * The verifications before and after a promotion.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { abridged } from '@jackdaw/base';
-import type { Cluster, MirrorStatus } from '@jackdaw/client';
-import { isBlocking, lastKnownLag, mirrorStatus, promotionObstacles, promotionRemarks, type Finding } from '@jackdaw/mirror';
+import type { Cluster } from '@jackdaw/client';
+import { isBlocking, promotionObstacles, promotionRemarks, type Finding } from '@jackdaw/mirror';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes } from '../failure.ts';
 import { confirm } from '../input/confirm.ts';
 import { shellQuote } from '../invocation.ts';
 import { escapeControls } from '../output/table.ts';
-import { cannotVerify, findingsOf, quickTimeoutMs, reportFindings } from './findings.ts';
+import { findingsOf, quickTimeoutMs, reportFindings } from './findings.ts';
 
 export interface Promotion {
   readonly context: Context;
@@ -21,11 +20,6 @@ export interface Promotion {
 }
 
 const retryMs = 1_000;
-/**
- * How long the CLI watches the source for new writes if the cluster is below `jackdaw.version` 3 and has no `promotion.idle.ms`.
- * It is that config's default.
- */
-const idleMs = 5_000;
 
 /**
  * Verifies a mirror before its promotion, and throws if there is a difference that the promotion would not resolve. For
@@ -44,10 +38,6 @@ export async function verifyBefore({
   const deadlineMs = performance.now() + timeoutMs;
   for (let isFirst = true; ; isFirst = false) {
     const findings = await findingsOf(out, cluster, mirror, { topics: named, timeoutMs, isForPromotion: true });
-    if (findings === null) {
-      out.warn(cannotVerify);
-      return { offsetWarnings: [], earlierDiffer: false };
-    }
     const obstacles = promotionObstacles(findings);
     const [first] = obstacles;
     if (first === undefined) {
@@ -80,40 +70,24 @@ export function reportUnconfirmed({ context }: Promotion, warnings: readonly Fin
   );
 }
 
-/** Throws if the source grows within a few seconds. Below `jackdaw.version` 3, the brokers do not check that. */
-export async function expectIdleSource({ context, cluster, mirror, named }: Promotion): Promise<void> {
-  const before = sourceEnds(await mirrorStatus(cluster, mirror, named));
-  await pause(context, idleMs);
-  const after = sourceEnds(await mirrorStatus(cluster, mirror, named));
-  const growing = [...after].filter(([name, end]) => end > (before.get(name) ?? Infinity)).map(([name]) => name);
-  if (growing.length === 0) return;
-  throw new CommandError('MIRROR_INCOMPLETE', `the source of ${abridged(growing)} is still being written; nothing was promoted`, {
-    hint: 'stop the producers first',
-  });
-}
-
-function sourceEnds({ topics }: MirrorStatus): Map<string, number> {
-  const known = topics.flatMap(({ partitions }) => partitions).filter(({ sourceEndOffset }) => sourceEndOffset >= 0);
-  return new Map(known.map(({ topic, partition, sourceEndOffset }) => [`${topic}-${partition}`, sourceEndOffset]));
-}
-
 /** Asks for confirmation if anything is missing or cannot be checked. */
-export async function confirmLoss({ context, cluster, mirror, named }: Promotion, status: MirrorStatus): Promise<void> {
+export async function confirmLoss({ context, cluster, mirror, named }: Promotion): Promise<void> {
   const timeoutMs = Math.min(context.timeoutMs, quickTimeoutMs);
   const findings = await findingsOf(context.out, cluster, mirror, { topics: named, timeoutMs, scanTimeoutMs: quickTimeoutMs });
   // Count an open transaction as a loss although it is only a warning, because a forced promotion aborts it without waiting.
-  const losses = (findings ?? lastKnownLag(status)).filter(
+  const losses = findings.filter(
     ({ severity, code, isPromoted }) => isPromoted !== true && (severity !== 'warning' || code === 'transaction'),
   );
-  const lines = [...(findings === null ? [cannotVerify] : []), ...losses.map(({ message }) => escapeControls(message))];
-  if (lines.length === 0) return;
-  const warning = `${lines.join('\n')}\nwhatever has not been copied will be lost`;
+  if (losses.length === 0) return;
+  const warning = [...losses.map(({ message }) => escapeControls(message)), 'whatever has not been copied will be lost'].join(
+    '\n',
+  );
   await confirm(context, { warning, answer: 'yes', withoutTerminal: 'refuse' });
 }
 
 /** Throws if the promoted topics differ from the source, which happens if a client used the source at the last moment. */
 export async function verifyAfter({ context, cluster, mirror }: Promotion, topics: readonly string[]): Promise<void> {
-  const findings = (await findingsOf(context.out, cluster, mirror, { topics, timeoutMs: context.timeoutMs })) ?? [];
+  const findings = await findingsOf(context.out, cluster, mirror, { topics, timeoutMs: context.timeoutMs });
   const open = findings.filter(isBlocking);
   reportFindings(context.out, [...open, ...findings.filter(isOffsetWarning)]);
   const differs = open.some(({ severity }) => severity === 'difference');

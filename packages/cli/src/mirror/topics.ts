@@ -107,10 +107,7 @@ export function problemListing(rows: readonly ProblemRow[]): Listing<ProblemRow>
   };
 }
 
-/**
- * Returns the state to print. `draining` is shown as `finishing`, because release 0.3.0 had no such state, and scripts expect
- * `finishing` for the whole of a promotion.
- */
+/** Returns the state as the config `mirror.topic.state` names it. There, `finishing` covers the whole of an orderly promotion. */
 function publicState({ state }: MirrorRow): string {
   return state === 'draining' ? 'finishing' : state;
 }

@@ -1,10 +1,8 @@
 /**
  * Starts and cancels the promotion of mirrored topics, and explains what a promotion is waiting for.
  */
-import { apis, ErrorCode, mirrorActions } from '@jackdaw/protocol';
+import { apis, mirrorActions } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
-import { KafkaError, UnsupportedError } from '../errors.ts';
-import { alterConfigs } from './configs.ts';
 import type { MirrorTopicStatus } from './mirror-status.ts';
 import { mirrorLag, problemOf } from './mirrors.ts';
 import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
@@ -21,7 +19,7 @@ export interface PromotionObstacle {
 }
 
 /** Returns once the action is recorded. {@link describeMirrors} shows when a promotion is complete. */
-export async function alterMirrorTopics(
+export function alterMirrorTopics(
   cluster: Cluster,
   mirror: string,
   action: PromotionAction,
@@ -33,21 +31,7 @@ export async function alterMirrorTopics(
     expectNoRetriable(results);
     return results.map(({ name, errorCode, errorMessage }) => outcomeOf(name, errorCode, errorMessage));
   };
-  try {
-    const outcomes = await cluster.retrying(attempt, { what: `change the topics of mirror ${mirror}` });
-    if (!outcomes.some(({ error }) => error?.code === ErrorCode.UNSUPPORTED_VERSION)) return outcomes;
-  } catch (error) {
-    if (!(error instanceof UnsupportedError)) throw error;
-  }
-  if (action === 'cancel') {
-    throw new KafkaError(ErrorCode.UNSUPPORTED_VERSION, 'cancelling a promotion requires the feature level jackdaw.version 3');
-  }
-  const change = {
-    key: 'mirror.topic.state',
-    value: action === 'promote' ? 'finishing' : 'promoting',
-    operation: 'set',
-  } as const;
-  return Promise.all(names.map((name) => alterConfigs(cluster, { type: 'topic', name }, [change])));
+  return cluster.retrying(attempt, { what: `change the topics of mirror ${mirror}` });
 }
 
 /** Returns why a draining topic cannot be promoted yet, or null if it has caught up with a source that is idle. */

@@ -10,7 +10,7 @@ import {
   type MirrorSourceSection,
 } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
-import { ConnectionError, expectSuccess, UnsupportedError } from '../errors.ts';
+import { ConnectionError, expectSuccess } from '../errors.ts';
 import type { Api } from '../wire.ts';
 
 export interface MirrorSourceQuery {
@@ -30,17 +30,17 @@ export type MirrorSourceListing = Omit<
 /** The time that a broker gets to report that the source has timed out. */
 const responseMarginMs = 5_000;
 
-/** Rejects with UnsupportedError if all brokers run release 0.3.0. A failure of the source is returned in `sourceError`. */
+/** A failure of the source is returned in `sourceError`. */
 export async function describeMirrorSource(
   cluster: Cluster,
   section: MirrorSourceSection,
   { mirror, topics, timeoutMs }: MirrorSourceQuery,
 ): Promise<MirrorSourceListing> {
   const draft = { mirror, section: mirrorSourceSections.indexOf(section), topics: topics?.slice() ?? null, timeoutMs };
-  let page = await callSupportingBroker(cluster, apis.describeMirrorSource, { ...draft, cursor: null });
+  let page = await callFirstReachable(cluster, apis.describeMirrorSource, { ...draft, cursor: null });
   const pages = [page];
   while (page.nextCursor !== null) {
-    page = await callSupportingBroker(cluster, apis.describeMirrorSource, { ...draft, cursor: page.nextCursor });
+    page = await callFirstReachable(cluster, apis.describeMirrorSource, { ...draft, cursor: page.nextCursor });
     pages.push(page);
   }
   return {
@@ -57,11 +57,11 @@ export async function describeMirrorSource(
 
 /** Fetches record batches from the source of a mirrored or promoted partition. */
 export function fetchMirrorSource(cluster: Cluster, request: FetchMirrorSourceRequest): Promise<FetchMirrorSourceResponse> {
-  return callSupportingBroker(cluster, apis.fetchMirrorSource, request);
+  return callFirstReachable(cluster, apis.fetchMirrorSource, request);
 }
 
 /** Tries the brokers in a fixed order, so that consecutive requests reuse one broker's connection to the source. */
-function callSupportingBroker<
+function callFirstReachable<
   Draft extends { readonly timeoutMs: number },
   Body extends { readonly errorCode: number; readonly errorMessage: string | null },
 >(cluster: Cluster, api: Api<Draft, Body>, draft: Draft): Promise<Body> {
@@ -74,9 +74,8 @@ function callSupportingBroker<
         expectSuccess(body.errorCode, body.errorMessage);
         return body;
       } catch (error) {
-        if (error instanceof UnsupportedError) failure ??= error;
-        else if (error instanceof ConnectionError) failure = error;
-        else throw error;
+        if (!(error instanceof ConnectionError)) throw error;
+        failure = error;
       }
     }
     throw failure ?? new ConnectionError('every broker', 'the cluster has no brokers');

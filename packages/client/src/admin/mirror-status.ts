@@ -5,10 +5,9 @@
 import { grouped } from '@jackdaw/base';
 import { apis, mirrorTopicStates, type DescribeMirrorsResponse, type MirrorTopicState } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
-import { expectSuccess, UnsupportedError } from '../errors.ts';
+import { expectSuccess } from '../errors.ts';
 import { askBrokers } from './broker-fan-out.ts';
-import { describeConfigs } from './configs.ts';
-import { listMirrors, mirroredTopics, type MirroredPartition, type MirroredTopic } from './mirrors.ts';
+import type { MirroredPartition, MirroredTopic } from './mirrors.ts';
 
 /** A mirrored partition's progress, with additional fields that are null while they are unknown. */
 export interface MirrorPartitionStatus extends MirroredPartition {
@@ -54,7 +53,6 @@ export interface MirrorStatus {
   readonly problems: readonly MirrorProblem[];
   /** The read-only copies, sorted by name. */
   readonly topics: readonly MirrorTopicStatus[];
-  /** Empty below `jackdaw.version` 3, where a cluster does not remember its promoted topics. */
   readonly promoted: readonly PromotedTopic[];
 }
 
@@ -80,13 +78,8 @@ export async function describeMirrors(cluster: Cluster, query: MirrorQuery = {})
   const askAll = async (onSilent?: () => void): Promise<DescribeMirrorsResponse[]> => [
     ...(await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'mirrors', onSilent })).values(),
   ];
-  try {
-    const responses = await askAll(() => undefined);
-    return merged(responses.length > 0 ? responses : await askAll());
-  } catch (error) {
-    if (error instanceof UnsupportedError) return describeByConfigs(cluster, query);
-    throw error;
-  }
+  const responses = await askAll(() => undefined);
+  return merged(responses.length > 0 ? responses : await askAll());
 }
 
 function merged(responses: readonly DescribeMirrorsResponse[]): MirrorStatus[] {
@@ -149,33 +142,6 @@ export function mirrorTopicStatusOf(
     partitionCount,
     partitions: [...partitions.values()].sort((a, b) => a.partition - b.partition),
   };
-}
-
-/** Describes the mirrors of a cluster that has 0.3.0 brokers, which report neither times nor the problems of a sync. */
-async function describeByConfigs(cluster: Cluster, query: MirrorQuery): Promise<MirrorStatus[]> {
-  const names = (await listMirrors(cluster)).filter((name) => name === (query.mirror ?? name));
-  if (names.length === 0) return [];
-  const resources = names.map((name) => ({ type: 'mirror' as const, name }));
-  const configs = await describeConfigs(cluster, resources, { keys: ['mirror.state', 'prefix'] });
-  const topics = grouped(await mirroredTopics(cluster, query.mirror ?? null, query.topics), ({ mirror }) => mirror);
-  const unknown = { copiedEndOffset: null, lastContactAgeMs: null, lagMs: null, sourceIdleMs: null };
-  return configs.map(({ name, entries }) => {
-    const valueOf = (key: string): string => entries.find((entry) => entry.name === key)?.value ?? '';
-    return {
-      name,
-      isPaused: valueOf('mirror.state') === 'paused',
-      promotionIdleMs: 0,
-      lastSyncAgeMs: null,
-      problems: [],
-      topics: (topics.get(name) ?? []).map((topic) => ({
-        ...topic,
-        sourceTopic: topic.topic.slice(valueOf('prefix').length),
-        state: mirrorTopicStates.find((state) => state === topic.state) ?? 'mirroring',
-        partitions: topic.partitions.map((partition) => ({ ...partition, ...unknown })),
-      })),
-      promoted: [],
-    };
-  });
 }
 
 function known(value: number): number | null {

@@ -23,7 +23,7 @@ export const command = defineCommand({
 });
 
 async function list(context: Context): Promise<void> {
-  const { epoch, features } = await describeFeatures(await context.connect());
+  const { epoch, features } = await describeFeatures(await context.connect({ acceptsOldCluster: true }));
   await context.out.listing({
     rows: features,
     columns: [
@@ -39,7 +39,7 @@ async function list(context: Context): Promise<void> {
 }
 
 async function upgrade(context: Context, requested: readonly string[], isDryRun: boolean): Promise<void> {
-  const cluster = await context.connect();
+  const cluster = await context.connect({ acceptsOldCluster: true });
   const { features } = await describeFeatures(cluster);
   const chosen =
     requested.length === 0 ? features.filter(isBehind).map(atNewest) : requested.map((text) => parseLevel(text, features));

@@ -132,11 +132,15 @@ export const command = defineCommand({
   run: async (args, context) => {
     if (args.watch) {
       await watch(context, Number(args.interval ?? 1000), async (paint) =>
-        sheetLines(toSheet(await readHealth((await context.connect()).probing())), context.out.format, paint),
+        sheetLines(
+          toSheet(await readHealth((await context.connect({ acceptsOldCluster: true })).probing())),
+          context.out.format,
+          paint,
+        ),
       );
       return exitCodes.done;
     }
-    const health = await readHealth((await context.connect()).probing());
+    const health = await readHealth((await context.connect({ acceptsOldCluster: true })).probing());
     await context.out.sheet(toSheet(health));
     return args['exit-code'] && !health.healthy ? exitCodes.failed : exitCodes.done;
   },

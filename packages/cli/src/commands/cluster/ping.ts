@@ -8,7 +8,7 @@ import { defineCommand } from '../../command.ts';
 export const command = defineCommand({
   build: (yargs) => yargs,
   run: async (_args, context) => {
-    const { clusterId, brokers } = await context.connect();
+    const { clusterId, brokers } = await context.connect({ acceptsOldCluster: true });
     await context.out.sheet({
       data: { clusterId, brokers: [...brokers.keys()].toSorted((a, b) => a - b) },
       name: clusterId ?? '',

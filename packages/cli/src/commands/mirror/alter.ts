@@ -2,7 +2,7 @@
  * `jackdaw mirror alter`: changes a mirror's source address and credentials, its rate limit, or what it selects.
  */
 import { pushAll } from '@jackdaw/base';
-import { describeConfigs, describeMirrorSource, UnsupportedError, type Cluster, type ConfigChange } from '@jackdaw/client';
+import { describeConfigs, describeMirrorSource, type Cluster, type ConfigChange } from '@jackdaw/client';
 import { isSelected, mirrorStatus } from '@jackdaw/mirror';
 import { zeroUuid } from '@jackdaw/protocol';
 import { defineCommand, type Context } from '../../command.ts';
@@ -120,13 +120,11 @@ function checkIdentity({ out }: Context, isSame: boolean | null, isForced: boole
 
 /** Compares cluster ids, or topic ids if the old address or credentials no longer work. Returns null if neither is known. */
 async function isSameSource(target: Cluster, mirror: string, source: Cluster): Promise<boolean | null> {
-  const old = await describeMirrorSource(target, 'topics', { mirror, topics: [], timeoutMs: quickTimeoutMs }).catch(
-    (error: unknown) => {
-      if (error instanceof UnsupportedError) return null;
-      throw error;
-    },
-  );
-  const clusterId = old?.sourceClusterId ?? null;
+  const { sourceClusterId: clusterId } = await describeMirrorSource(target, 'topics', {
+    mirror,
+    topics: [],
+    timeoutMs: quickTimeoutMs,
+  });
   if (clusterId !== null && source.clusterId !== null) return clusterId === source.clusterId;
   const copies = (await mirrorStatus(target, mirror)).topics.slice(0, maxComparedTopics);
   if (copies.length === 0) return null;

@@ -33,7 +33,6 @@ export const command = defineCommand({
       .option('prefix', text('prefix', 'Prefix for the names of the copied topics'))
       .option('rate', text('rate', 'Rate limit per broker, in bytes per second, such as 50MB'))
       .option('acls', flag('Also copy ACLs'))
-      .option('force', flag('Has no effect; accepted for compatibility'))
       .option('quotas', flag('Also copy quotas'))
       .option('dry-run', flag('Show what would be copied and skipped, without creating the mirror')),
   run: async (args, context) => {

@@ -10,7 +10,7 @@ import { CommandError } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
 import { shellQuote } from '../../invocation.ts';
 import { changeMirror, expectMirror, mirrorOverrides } from '../../mirror/change-mirror.ts';
-import { cannotVerify, findingsOf, quickTimeoutMs, reportFindings, warnIfPromotionsAreForgotten } from '../../mirror/findings.ts';
+import { findingsOf, quickTimeoutMs, reportFindings } from '../../mirror/findings.ts';
 
 /**
  * The findings which mean that deleting the mirror would leave something behind in the source: a selected item was never copied,
@@ -51,8 +51,6 @@ export const command = defineCommand({
 
 async function expectNothingLeft({ out, timeoutMs }: Context, cluster: Cluster, name: string): Promise<void> {
   const findings = await findingsOf(out, cluster, name, { timeoutMs: Math.min(timeoutMs, quickTimeoutMs) });
-  if (findings === null) return out.warn(cannotVerify);
-  await warnIfPromotionsAreForgotten(out, cluster);
   // A transaction finding blocks the deletion only if the source committed a transaction that the promotion aborted. Keys that
   // could not be compared block it too, because they cannot be compared once the mirror is gone.
   const isLeftBehind = ({ code, severity }: Finding): boolean =>

@@ -10,10 +10,8 @@ import { CommandError, UsageError, type ExitCode } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
 import { shellQuote } from '../../invocation.ts';
 import { expectCopies, expectMirror } from '../../mirror/change-mirror.ts';
-import { hasMirrorRecords } from '../../mirror/findings.ts';
 import {
   confirmLoss,
-  expectIdleSource,
   promotedButDifferent,
   reportUnconfirmed,
   verifyAfter,
@@ -44,17 +42,15 @@ export const command = defineCommand({
     if (args.cancel) return cancel(promotion, status);
     if (args.now) {
       const topics = expectSome(status);
-      await confirmLoss(promotion, status);
+      await confirmLoss(promotion);
       return promote(promotion, 'promoteNow', topics);
     }
     expectRunning(status);
     const { offsetWarnings, earlierDiffer } = await verifyBefore(promotion);
-    const hasRecords = await hasMirrorRecords(cluster);
-    if (!hasRecords) await expectIdleSource(promotion);
     // Read the topic list again, because the mirror may have created more topics during the verification.
     const topics = expectSome(await mirrorStatus(cluster, mirror, named));
     const exitCode = await promote(promotion, 'promote', topics);
-    if (hasRecords && exitCode === 0) await verifyAfter(promotion, topics);
+    if (exitCode === 0) await verifyAfter(promotion, topics);
     else reportUnconfirmed(promotion, offsetWarnings);
     if (earlierDiffer && exitCode === 0)
       throw promotedButDifferent(mirror, 'those that were promoted earlier differ from the source');

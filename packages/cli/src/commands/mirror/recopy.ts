@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { abridged } from '@jackdaw/base';
-import { deleteTopics, describeMirrorSource, UnsupportedError, type Cluster, type MirrorStatus } from '@jackdaw/client';
+import { deleteTopics, describeMirrorSource, type Cluster, type MirrorStatus } from '@jackdaw/client';
 import { mirrorConfigKeys } from '@jackdaw/metadata';
 import { definitionOf, isSelected, mirrorStatus, type MirrorDefinition } from '@jackdaw/mirror';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -13,7 +13,6 @@ import { CommandError } from '../../failure.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
 import { shellQuote } from '../../invocation.ts';
 import { expectCopies, expectMirror, mirrorOverrides } from '../../mirror/change-mirror.ts';
-import { cannotVerify } from '../../mirror/findings.ts';
 import { printOutcomes } from '../../outcomes.ts';
 import { warnBeforeDeletion } from '../../topic-users.ts';
 
@@ -72,9 +71,7 @@ function expectSelected({ name, isPaused, topics }: MirrorStatus, definition: Mi
 }
 
 async function expectReadable(cluster: Cluster, mirror: string, topics: readonly string[], timeoutMs: number): Promise<void> {
-  const source = await describeMirrorSource(cluster, 'topics', { mirror, topics, timeoutMs }).catch((error: unknown) => {
-    throw error instanceof UnsupportedError ? new CommandError('UNSUPPORTED', cannotVerify, { cause: error }) : error;
-  });
+  const source = await describeMirrorSource(cluster, 'topics', { mirror, topics, timeoutMs });
   const failed = source.topics.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
   const reason = source.sourceError ?? (failed === undefined ? null : `topic ${failed.name}: ${failed.errorMessage ?? ''}`);
   if (reason !== null)

@@ -2,13 +2,12 @@
  * `jackdaw mirror verify`: compares everything that a mirror selects with what this cluster has. It exits with 0 only if nothing
  * differs and everything could be checked.
  */
-import { UnsupportedError } from '@jackdaw/client';
 import { verifyMirror, type Verification } from '@jackdaw/mirror';
 import { defineCommand } from '../../command.ts';
-import { CommandError, exitCodes } from '../../failure.ts';
+import { exitCodes } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
 import { expectMirror } from '../../mirror/change-mirror.ts';
-import { cannotVerify, findingLines, reportProgress, warnIfPromotionsAreForgotten } from '../../mirror/findings.ts';
+import { findingLines, reportProgress } from '../../mirror/findings.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -26,10 +25,7 @@ export const command = defineCommand({
       waitsForIdle: true,
       isDeep: args.deep,
       onProgress: (progress) => reportProgress(out, progress),
-    }).catch((error: unknown) => {
-      throw error instanceof UnsupportedError ? new CommandError('UNSUPPORTED', cannotVerify, { cause: error }) : error;
     });
-    await warnIfPromotionsAreForgotten(out, cluster);
     await out.sheet({
       data: verification,
       name: args.name,
