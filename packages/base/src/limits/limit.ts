@@ -32,6 +32,8 @@ interface AdjustableRow extends Row {
   readonly key: string;
   /** The default, or how it follows from the broker's memory. */
   readonly value: number | ((memoryBytes: number) => number);
+  /** The lowest value that can be set at runtime, if a lower one could block the request that raises the limit again. */
+  readonly dynamicMin?: number;
   /** Adjusts the limit's configured or default value, where it depends on other broker configs. */
   readonly adjust?: (value: number, setting: SettingReader, defaultValue: number, memoryBytes: number) => number;
 }

@@ -7,7 +7,7 @@
 import { replacingChanges } from '@jackdaw/metadata';
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
-import { alterResources, checkResource, rejectAlterations } from './shared/config-alterations.ts';
+import { alterResources, checkPerAddressLimits, checkResource, rejectAlterations } from './shared/config-alterations.ts';
 import { configAccess } from './shared/config-alterations.ts';
 import { checkDeadLetterChange, writeTopic } from '../features/share/api/dead-letter-access.ts';
 import { forwardAlterations } from './shared/forward-in-parts.ts';
@@ -28,7 +28,8 @@ export const alterConfigsHandler = defineHandler({
     const protectionErrors = await checkProtectedConfigs(broker, access, request.resources, replacingChanges);
     const responses = await alterResources(request.resources, {
       handleLocally: (resource) =>
-        checkResource(broker.nodeId, resource) ??
+        checkResource(broker, resource) ??
+        checkPerAddressLimits(broker, resource, replacingChanges) ??
         subscriptionErrors.get(resource) ??
         protectionErrors.get(resource) ??
         checkDeadLetterChange(broker, resource, access) ??

@@ -14,8 +14,10 @@ import {
   alterResources,
   checkCordon,
   checkNodeId,
+  checkPerAddressLimits,
   checkResource,
   configAccess,
+  configOperations,
   rejectAlterations,
 } from './shared/config-alterations.ts';
 import { checkDeadLetterChange, writeTopic } from '../features/share/api/dead-letter-access.ts';
@@ -26,8 +28,6 @@ import { checkListenerChanges } from './shared/listener-changes.ts';
 import { alterCluster, checkMirrorChange } from '../features/mirror/api/mirror-access.ts';
 import { forwardUnlessRecordsPending } from '../features/schedule/api/schedule-disabling.ts';
 import { checkSubscriptionChanges } from '../features/telemetry/api/subscription-changes.ts';
-
-const operations = { set: 0, delete: 1 } as const;
 
 export const incrementalAlterConfigsHandler = defineHandler({
   api: apis.incrementalAlterConfigs,
@@ -66,8 +66,8 @@ function handleLocally(
   { validateOnly }: IncrementalAlterConfigsRequest,
 ): ApiError | null {
   if (resource.resourceType !== configResourceTypes.brokerLogger) {
-    const error = checkResource(broker.nodeId, resource) ?? checkCordon(resource, broker.config.logDirs);
-    return error ?? checkListenerChanges(broker, resource);
+    const error = checkResource(broker, resource) ?? checkCordon(resource, broker.config.logDirs);
+    return error ?? checkPerAddressLimits(broker, resource, incrementalChanges) ?? checkListenerChanges(broker, resource);
   }
   const wrongNode = checkNodeId(broker.nodeId, resource.resourceName, 'node id. Expected');
   return wrongNode ?? alterLoggers(broker.loggers, resource.configs, { validateOnly });
@@ -83,8 +83,8 @@ function overridesAfter(
 ): ReadonlyMap<string, string | null> {
   const after = new Map(before);
   for (const { name, value, configOperation } of configs) {
-    if (configOperation === operations.set) after.set(name, value);
-    else if (configOperation === operations.delete) after.delete(name);
+    if (configOperation === configOperations.set) after.set(name, value);
+    else if (configOperation === configOperations.delete) after.delete(name);
   }
   return after;
 }

@@ -1,7 +1,7 @@
 /** Tests altering several resources' configs in one request: result order, forwarding and log levels. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { apiError, configResourceTypes, noError } from '@jackdaw/metadata';
+import { apiError, configResourceTypes, MetadataImage, noError } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import { alterLoggers, describeLoggers } from '../../src/api/shared/broker-loggers.ts';
 import { alterResources, checkResource, type AlteredResource } from '../../src/api/shared/config-alterations.ts';
@@ -41,13 +41,15 @@ test('a duplicate resource is rejected both times and not forwarded', async () =
   );
 });
 
+const brokerOne = { nodeId: 1, image: () => new MetadataImage() };
+
 test('a broker accepts only its own resource and the cluster-wide default', () => {
   const broker = (resourceName: string) => ({ resourceType: configResourceTypes.broker, resourceName, configs: [] });
-  assert.equal(checkResource(1, broker('')), null);
-  assert.equal(checkResource(1, broker('1')), null);
-  assert.equal(checkResource(1, broker('2'))?.errorMessage, 'Unexpected broker id, expected 1, but received 2');
-  assert.equal(checkResource(1, broker('one'))?.errorMessage, 'Node id must be an integer, but it is: one');
-  assert.equal(checkResource(1, { ...broker('1'), resourceType: 8 })?.errorMessage, 'Unknown resource type 8');
+  assert.equal(checkResource(brokerOne, broker('')), null);
+  assert.equal(checkResource(brokerOne, broker('1')), null);
+  assert.equal(checkResource(brokerOne, broker('2'))?.errorMessage, 'Unexpected broker id, expected 1, but received 2');
+  assert.equal(checkResource(brokerOne, broker('one'))?.errorMessage, 'Node id must be an integer, but it is: one');
+  assert.equal(checkResource(brokerOne, { ...broker('1'), resourceType: 8 })?.errorMessage, 'Unknown resource type 8');
 });
 
 const set = (name: string, value: string) => ({ name, value, configOperation: 0 });

@@ -62,7 +62,8 @@ export async function previewConfigChange(
 /** Brokers accept the removal of any name, even a misspelled one. */
 async function findIdleRemovals(cluster: Cluster, resource: ConfigResource, values: Values): Promise<string[]> {
   const keys = [...values.keys()].filter((key) => values.get(key) === null);
-  const [described] = keys.length === 0 ? [] : await describeConfigs(cluster, [resource], { keys }).catch(() => []);
+  const isDown = resource.type === 'broker' && resource.name !== '' && !cluster.brokers.has(Number(resource.name));
+  const [described] = keys.length === 0 || isDown ? [] : await describeConfigs(cluster, [resource], { keys }).catch(() => []);
   if (described === undefined || described.error !== undefined) return [];
   const overridden = new Set(described.entries.filter((entry) => isDynamicConfig(resource, entry)).map(({ name }) => name));
   const owner = resource.name === '' ? 'the cluster' : `${resource.type} ${resource.name}`;
@@ -138,6 +139,7 @@ function topicKindOf(configs: ConfigMap): Pick<RetentionChange, 'isMirrored' | '
 }
 
 async function brokerEntriesOf(cluster: Cluster, brokerId: string): Promise<readonly ConfigEntry[]> {
+  if (brokerId !== '' && !cluster.brokers.has(Number(brokerId))) throw new Error(`broker ${brokerId} is down`);
   const name = brokerId === '' ? String(await cluster.controllerNode()) : brokerId;
   return await entriesOf(cluster, { type: 'broker', name }, brokerRetentionKeys);
 }

@@ -175,6 +175,7 @@ export interface ConfigChange {
 
 const operations: Readonly<Record<ConfigChange['operation'], number>> = { set: 0, delete: 1, append: 2, subtract: 3 };
 
+/** A change of one broker's configs goes to that broker. If it is down, any other broker accepts a removal. */
 export async function alterConfigs(
   cluster: Cluster,
   resource: ConfigResource,
@@ -198,7 +199,14 @@ export async function alterConfigs(
   return cluster.retrying(
     async () => {
       const nodeId = [...byNode([resource]).keys()][0] ?? anyNode;
-      const body = await callNodeOrAny(cluster, nodeId, apis.incrementalAlterConfigs, draft);
+      const isRemoval = resource.type === 'broker' && changes.every(({ operation }) => operation === 'delete');
+      if (isRemoval && nodeId !== anyNode && !cluster.brokers.has(nodeId)) await cluster.fetchMetadata([]);
+      const body = await callNodeOrAny(
+        cluster,
+        isRemoval && !cluster.brokers.has(nodeId) ? anyNode : nodeId,
+        apis.incrementalAlterConfigs,
+        draft,
+      );
       expectNoRetriable(body.responses);
       const result = body.responses[0];
       return outcomeOf(resource.name, result?.errorCode ?? -1, result?.errorMessage);

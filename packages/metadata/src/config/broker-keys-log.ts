@@ -64,7 +64,7 @@ log.dirs list null - ro high
   the metadata log (metadata.log.dir).
 log.flush.interval.messages long 9223372036854775807 >=1 cluster high
   Default for the topic config flush.messages.
-log.flush.interval.ms long null - cluster high
+log.flush.interval.ms long null >=0 cluster high
   Default for the topic config flush.ms. If unset, log.flush.scheduler.interval.ms is used.
 log.flush.offset.checkpoint.interval.ms int 60000 >=0 ro high
   How often recovery points are checkpointed. After a crash, only the data beyond the recovery point is verified.
@@ -92,14 +92,14 @@ log.retention.hours int 168 - ro high
 log.retention.minutes int null - ro high
   Default for the topic config retention.ms, in minutes. log.retention.ms takes precedence.
 log.retention.ms long null - cluster high
-  Default for the topic config retention.ms. -1 means no limit.
+  Default for the topic config retention.ms. A negative value means no limit, and 0 is not allowed.
 log.roll.hours int 168 >=1 ro high
   Default for the topic config segment.ms, in hours. log.roll.ms takes precedence.
 log.roll.jitter.hours int 0 >=0 ro high
   Default for the topic config segment.jitter.ms, in hours. log.roll.jitter.ms takes precedence.
-log.roll.jitter.ms long null - cluster high
+log.roll.jitter.ms long null >=0 cluster high
   Default for the topic config segment.jitter.ms.
-log.roll.ms long null - cluster high
+log.roll.ms long null >=1 cluster high
   Default for the topic config segment.ms.
 log.segment.bytes int 1073741824 >=1048576 cluster high
   Default for the topic config segment.bytes.

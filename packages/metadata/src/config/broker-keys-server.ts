@@ -5,6 +5,7 @@
  */
 
 import { readKeyTable, type CustomRule } from './key-table.ts';
+import { perAddressLimits } from './per-address-limits.ts';
 
 const identity = `
 advertised.listeners list null - ro high
@@ -121,8 +122,8 @@ max.connections int 10000 >=0 cluster medium
   Maximum number of client connections to this broker. Further connections are closed immediately. The inter-broker listener has
   a separate limit of the same size. If unset, it is one for each 64 KiB of the broker's memory, and at least 10000.
 max.connections.per.ip int 2147483647 >=0 cluster medium
-  Maximum number of client connections from one address.
-max.connections.per.ip.overrides string '' - cluster medium
+  Maximum number of client connections from one address. 0 admits only the addresses in max.connections.per.ip.overrides.
+max.connections.per.ip.overrides string '' @per-address cluster medium
   Per-address overrides of max.connections.per.ip, such as 10.0.0.1:100,10.0.0.2:200.
 max.decompressed.message.bytes int 104857600 1..2147483639 cluster medium
   Default for the topic config of the same name.
@@ -337,9 +338,17 @@ const machine: CustomRule = {
       ? null
       : 'must be 1 to 253 printable ASCII characters without spaces, such as a host name',
 };
+const perAddress: CustomRule = {
+  text: 'be address:limit pairs',
+  check: (value) =>
+    perAddressLimits(String(value)) === null
+      ? 'expected address:limit pairs, such as 10.0.0.1:100,10.0.0.2:200; host names are not resolved'
+      : null,
+};
 const rules: ReadonlyMap<string, CustomRule> = new Map([
   ['url', url],
   ['machine', machine],
+  ['per-address', perAddress],
 ]);
 
 export const serverBrokerKeys = readKeyTable(

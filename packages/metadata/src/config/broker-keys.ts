@@ -56,9 +56,11 @@ function withLimitKeys(declared: readonly ConfigKey[]): ConfigKey[] {
   const declaredKeys = new Set(declared.map(({ name }) => name));
   const rows = limits
     .filter(({ key }) => !declaredKeys.has(key))
-    .map(({ key, value, what, isCommon }) => {
+    .map(({ key, value, what, isCommon, dynamicMin }) => {
       const automatic = typeof value === 'number' ? `${value}` : "a value that follows from the broker's memory";
-      return `${key} long -1 >=-1 cluster ${isCommon ? 'medium' : 'low'}\n  Limit on the ${what}. -1 means ${automatic}.`;
+      const minimum = dynamicMin === undefined ? '' : ` A dynamic value must be at least ${dynamicMin}.`;
+      const doc = `Limit on the ${what}. -1 means ${automatic}.${minimum}`;
+      return `${key} long -1 >=-1 cluster ${isCommon ? 'medium' : 'low'}\n  ${doc}`;
     });
   return [
     ...declared.map((key) => (limitKeys.has(key.name) ? { ...key, isDynamicOnly: false } : key)),

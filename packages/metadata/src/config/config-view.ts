@@ -15,10 +15,12 @@ import {
   type NumberKey,
   type StringKey,
 } from './broker-keys.ts';
-import { guardProblem, missingGuard } from './guard-keys.ts';
+import { inheritances, retainingValueFor } from './inherited-values.ts';
 import { brokerKeyNamed } from './listener-keys.ts';
 import type { ConfigKey, ConfigValue } from './config-key.ts';
-import { parseConfigValue } from './parse-value.ts';
+import { parseConfigValue, splitList } from './parse-value.ts';
+import { perAddressKeys } from './per-address-limits.ts';
+import { validateBrokerConfigChange, type BrokerConfigChange } from './validate-broker.ts';
 
 export type ConfigMap = ReadonlyMap<string, string>;
 
@@ -30,6 +32,13 @@ export interface ConfigLayers {
   readonly dynamicDefault: ConfigMap;
   /** Flags, environment variables and the config file, merged at startup. */
   readonly staticBroker: ConfigMap;
+}
+
+/** A stored dynamic config that the broker cannot apply. An earlier release may have accepted it. */
+export interface IgnoredConfig extends BrokerConfigChange {
+  readonly value: string;
+  /** Safe to show to clients: it contains no secret, and nothing about the broker's files. */
+  readonly reason: string;
 }
 
 /** Resolves config provider references such as `${file:/path:key}`. */
@@ -47,9 +56,14 @@ export interface References {
 
 const asWritten: ReferenceResolver = (value) => ({ ok: true, value });
 
+const scopes = ['broker', 'cluster'] as const;
+const unresolvedReason = "A config provider reference cannot be resolved; the broker's log has the cause";
+const noAddressReason = 'max.connections.per.ip can be 0 only if max.connections.per.ip.overrides is set';
+
 export class ConfigView {
   readonly references: References;
   #layers: ConfigLayers;
+  #ignored: IgnoredConfig[] = [];
   /** A cache of parsed values, cleared whenever a layer changes. Its size is bounded by the number of config keys. */
   readonly #parsed = new Map<string, ConfigValue>();
 
@@ -63,34 +77,51 @@ export class ConfigView {
     return this.#layers;
   }
 
-  /**
-   * Replaces the dynamic layers. Skips configs that are invalid or not allowed in their layer, and returns a warning for each.
-   */
-  replaceDynamic(layers: { readonly dynamicBroker: ConfigMap; readonly dynamicDefault: ConfigMap }): string[] {
+  /** The stored configs that `replaceDynamic` has left out of the layers. */
+  get ignored(): readonly IgnoredConfig[] {
+    return this.#ignored;
+  }
+
+  /** Replaces the dynamic layers. Ignores the configs that the broker cannot apply, and returns a warning for each. */
+  replaceDynamic(stored: { readonly dynamicBroker: ConfigMap; readonly dynamicDefault: ConfigMap }): string[] {
     const warnings: string[] = [];
-    const keep = (layer: ConfigMap, isAllowed: (key: ConfigKey) => boolean): ConfigMap =>
-      new Map(
-        [...layer].flatMap(([name, written]) => {
-          const text = this.#resolved(name, written, warnings);
-          return text !== null && isUsable({ name, text, isAllowed, warnings }) ? [[name, text]] : [];
-        }),
-      );
-    this.#layers = {
-      dynamicBroker: keep(layers.dynamicBroker, (key) => key.updateMode !== 'read-only'),
-      dynamicDefault: keep(layers.dynamicDefault, (key) => key.updateMode === 'cluster-wide'),
-      staticBroker: this.#layers.staticBroker,
-    };
+    const applied = { broker: new Map<string, string>(), cluster: new Map<string, string>() };
+    this.#layers = { dynamicBroker: applied.broker, dynamicDefault: applied.cluster, staticBroker: this.#layers.staticBroker };
+    this.#ignored = [];
     this.#parsed.clear();
+    const ignore = (config: IgnoredConfig, loggedReason = config.reason): void => {
+      const { scope, name, value } = config;
+      const replacement = retainingValueFor(inheritances.get(name)?.key.name ?? '', value);
+      if (replacement === null || brokerConfigKeys.get(name)?.updateMode === 'read-only') applied[scope].delete(name);
+      else applied[scope].set(name, replacement);
+      this.#ignored.push(config);
+      warnings.push(`dynamic configuration ${name} is ignored: ${loggedReason}`);
+    };
+    for (const scope of scopes) {
+      for (const [name, value] of scope === 'broker' ? stored.dynamicBroker : stored.dynamicDefault) {
+        // Resolve references only in sensitive configs, so that a client can never read the resolved value back.
+        const resolved = (brokerKeyNamed(name)?.sensitive === true ? this.references.inDynamic : asWritten)(value);
+        if (!resolved.ok) {
+          ignore({ scope, name, value, reason: unresolvedReason }, resolved.error);
+          continue;
+        }
+        const reason = validateBrokerConfigChange({ scope, name, value: resolved.value });
+        if (reason === null) applied[scope].set(name, resolved.value);
+        else ignore({ scope, name, value, reason });
+      }
+    }
+    for (const name of perAddressKeys) {
+      for (const scope of scopes) {
+        const value = applied[scope].get(name);
+        if (value !== undefined && this.#admitsNoAddress()) ignore({ scope, name, value, reason: noAddressReason });
+      }
+    }
     return warnings;
   }
 
-  /** Resolves references only in sensitive configs, so that a client can never read the resolved value back. */
-  #resolved(name: string, text: string, warnings: string[]): string | null {
-    if (brokerKeyNamed(name)?.sensitive !== true) return text;
-    const resolved = this.references.inDynamic(text);
-    if (resolved.ok) return resolved.value;
-    warnings.push(`dynamic configuration ${name} is ignored: ${resolved.error}`);
-    return null;
+  #admitsNoAddress(): boolean {
+    const [limitKey, overridesKey] = perAddressKeys;
+    return Number(this.text(limitKey)) === 0 && splitList(this.text(overridesKey) ?? '').join('') === '';
   }
 
   /** Returns the effective value as it was written, or null if the config has none. */
@@ -164,27 +195,4 @@ export class ConfigView {
 
 function keyNamed(name: string): ConfigKey {
   return expectDefined(brokerConfigKeys.get(name), `no broker configuration is called ${name}`);
-}
-
-interface DynamicEntry {
-  readonly name: string;
-  readonly text: string;
-  readonly isAllowed: (key: ConfigKey) => boolean;
-  readonly warnings: string[];
-}
-
-function isUsable(entry: DynamicEntry): boolean {
-  const key = brokerKeyNamed(entry.name);
-  if (key === undefined || !entry.isAllowed(key)) {
-    entry.warnings.push(`dynamic configuration ${entry.name} is ignored: it cannot be changed at this level`);
-    return false;
-  }
-  const guard = missingGuard(entry.name, entry.text);
-  if (guard !== null) {
-    entry.warnings.push(`dynamic configuration ${entry.name} is ignored: ${guardProblem(guard, entry.text)}`);
-    return false;
-  }
-  const parsed = parseConfigValue(key, entry.text);
-  if (!parsed.ok) entry.warnings.push(`dynamic configuration ${entry.name} is ignored: ${parsed.error}`);
-  return parsed.ok;
 }

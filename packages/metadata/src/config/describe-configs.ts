@@ -6,9 +6,9 @@
 
 import { brokerConfigKeys } from './broker-keys.ts';
 import type { ConfigKey, ConfigSynonym, ConfigTable, ConfigType } from './config-key.ts';
-import type { ConfigMap, ConfigView } from './config-view.ts';
+import type { ConfigMap, ConfigView, IgnoredConfig } from './config-view.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
-import { listenerKeyOf } from './listener-keys.ts';
+import { brokerKeyNamed, listenerKeyOf } from './listener-keys.ts';
 import { mirrorConfigKeys } from './mirror-keys.ts';
 import { canonicalConfigText } from './parse-value.ts';
 import { effectiveConfigText } from './topic-config.ts';
@@ -91,11 +91,30 @@ export function describeConfigs(resource: DescribedResource, options: DescribeOp
         overrides: resource.overrides,
         source: configSources.clientMetrics,
       });
-    case 'broker':
-      return [...describeBroker(options), ...describeListenerKeys(options), ...describeOpenKeys(options)];
+    case 'broker': {
+      const entries = [...describeBroker(options), ...describeListenerKeys(options), ...describeOpenKeys(options)];
+      return withIgnored(entries, 'broker', options);
+    }
     case 'cluster-default':
-      return describeClusterDefault(options);
+      return withIgnored(describeClusterDefault(options), 'cluster', options);
   }
+}
+
+/**
+ * Lists the stored values that the broker ignores as they were set, because tools remove only the overrides that they can see.
+ * The synonyms have the values that apply.
+ */
+function withIgnored(entries: ConfigEntry[], scope: IgnoredConfig['scope'], options: DescribeOptions): ConfigEntry[] {
+  const isRequested = nameFilterOf(options);
+  const configSource = scope === 'broker' ? configSources.dynamicBroker : configSources.dynamicDefaultBroker;
+  const byName = new Map(entries.map((one) => [one.name, one]));
+  for (const { name, value } of options.view.ignored.filter((one) => one.scope === scope && isRequested(one.name))) {
+    const key = brokerKeyNamed(name);
+    if (key === undefined) continue;
+    const all = scope === 'broker' ? brokerSynonyms(name, options.view) : [];
+    byName.set(name, { ...entry({ ...key, name }, { value, all, readOnly: false, options }), configSource });
+  }
+  return [...byName.values()];
 }
 
 interface OverriddenTable extends DescribeOptions {

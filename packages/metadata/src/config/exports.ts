@@ -28,7 +28,14 @@ export {
   parseClientMetricsConfig,
   type ClientSelector,
 } from './client-metrics.ts';
-export { ConfigView, type ConfigLayers, type ConfigMap, type ReferenceResolver, type References } from './config-view.ts';
+export {
+  ConfigView,
+  type ConfigLayers,
+  type ConfigMap,
+  type IgnoredConfig,
+  type ReferenceResolver,
+  type References,
+} from './config-view.ts';
 export {
   configSources,
   describeConfigs,
@@ -63,14 +70,16 @@ export {
 export { schemaContextKey, schemaContextOf } from './schema-context.ts';
 export { topicConfigKeys } from './topic-keys.ts';
 export {
-  validateBrokerConfigChange,
   validateClientMetricsConfig,
   validateGroupConfig,
   validateMirrorConfig,
   validateTopicConfig,
   validateTopicConfigs,
-  type BrokerConfigChange,
 } from './validate.ts';
+export { validateBrokerConfigChange, type BrokerConfigChange } from './validate-broker.ts';
+export { inheritances, validateInheritedValue } from './inherited-values.ts';
+export { perAddressKeys, perAddressLimits } from './per-address-limits.ts';
+export { resetDurationMs } from './share-reset.ts';
 export { protectedKey } from './protection-keys.ts';
 export { brokerRetentionKeys, retentionOf, topicRetentionKeys, withChanges, type Retention } from './retention.ts';
 export { discoveryKeys, reliesOnZooKeeper, zooKeeperWarning } from './zookeeper.ts';

@@ -8,6 +8,7 @@ import type { ValidationError } from '@jackdaw/base';
 import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
 import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
 import { queueRevisionKeys } from './queue-keys.ts';
+import { resetDurationMs } from './share-reset.ts';
 
 const withBrokerSynonym = [
   'consumer.assignment.interval.ms',
@@ -148,6 +149,6 @@ export const clientMetricsConfigKeys: ConfigTable = tableOf(
 
 function checkShareReset(value: ConfigValue): ValidationError | null {
   const text = String(value).toLowerCase();
-  if (text === 'earliest' || text === 'latest' || /^by_duration:p(?=\w)[\dymwdths.]+$/.test(text)) return null;
+  if (text === 'earliest' || text === 'latest' || resetDurationMs(text) !== null) return null;
   return 'The value must be earliest, latest or of the format by_duration:<PnDTnHnMn.nS>.';
 }

@@ -3,8 +3,8 @@
  * `ValidList`). Used at startup, by CreateTopics and AlterConfigs, and when reading stored overrides.
  */
 
-import { limitTable, type ValidationError } from '@jackdaw/base';
-import type { ConfigKey, ConfigRule, ConfigType, ConfigValue } from './config-key.ts';
+import { limitTable, nearestName, type ValidationError } from '@jackdaw/base';
+import type { ConfigKey, ConfigRule, ConfigTable, ConfigType, ConfigValue } from './config-key.ts';
 
 export type ParsedConfigValue =
   | { readonly ok: true; readonly value: ConfigValue }
@@ -43,6 +43,13 @@ export function canonicalConfigText(key: ConfigKey, text: string): string {
 export function splitList(text: string): string[] {
   const trimmed = text.trim();
   return trimmed === '' ? [] : trimmed.split(',').map((item) => item.trim());
+}
+
+/** Formats the error for a name that is not in `table`. `what` is the resource type. */
+export function unknownName(table: ConfigTable, what: string, name: string): string {
+  const nearest = nearestName(name, table.keys());
+  const hint = nearest === null ? '' : ` (did you mean ${nearest}?)`;
+  return `Unknown ${what} config name: ${name.slice(0, 256)}${hint}`;
 }
 
 function parseByType(key: ConfigKey, text: string): ParsedConfigValue {

@@ -7,6 +7,7 @@ import { assert, expectDefined } from '@jackdaw/base';
 import type { MirrorTopic } from '../mirrors/mirror-image.ts';
 import type { ConfigKey, ConfigTable, ConfigValue } from './config-key.ts';
 import type { ConfigMap, ConfigView } from './config-view.ts';
+import { inheritedText, retainingValueFor } from './inherited-values.ts';
 import { canonicalConfigText, parseConfigValue } from './parse-value.ts';
 import { restoreIncompleteKey } from './restore-keys.ts';
 import { schemaContextOf } from './schema-context.ts';
@@ -161,17 +162,13 @@ export function effectiveConfigText(
 
 function effectiveText(key: ConfigKey, overrides: ConfigMap, view: ConfigView): string | null {
   const override = overrides.get(key.name);
-  if (override !== undefined && parseConfigValue(key, override).ok) return canonicalConfigText(key, override);
+  if (override !== undefined) {
+    const text = parseConfigValue(key, override).ok ? override : retainingValueFor(key.name, override);
+    if (text !== null) return canonicalConfigText(key, text);
+  }
   for (const synonym of key.synonyms) {
     const text = view.textByName(synonym.name);
-    if (text !== null) return canonicalConfigText(key, times(text, synonym.multiplier));
+    if (text !== null) return inheritedText(key, synonym, text);
   }
   return key.defaultValue === null ? null : canonicalConfigText(key, key.defaultValue);
-}
-
-/** Converts hours or minutes to milliseconds. A negative value means unlimited and becomes −1. */
-function times(text: string, multiplier: number): string {
-  if (multiplier === 1) return text;
-  const value = BigInt(text.trim());
-  return value < 0n ? '-1' : String(value * BigInt(multiplier));
 }

@@ -1,18 +1,15 @@
 /**
- * Validates configs sent in CreateTopics, AlterConfigs and IncrementalAlterConfigs. Each function returns null or the error
+ * Validates the configs of topics, groups, mirrors and client metrics subscriptions. Each function returns null or the error
  * message, using Kafka's wording where possible.
  *
  * Only known config names are accepted, so a client cannot load code, files or environment variables.
  */
 
-import { nearestName, type ValidationError } from '@jackdaw/base';
-import { brokerConfigKeys } from './broker-keys.ts';
-import type { ConfigKey, ConfigTable } from './config-key.ts';
+import type { ValidationError } from '@jackdaw/base';
+import type { ConfigTable } from './config-key.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
-import { guardProblem, missingGuard } from './guard-keys.ts';
-import { listenerKeyOf } from './listener-keys.ts';
 import { mirrorConfigKeys } from './mirror-keys.ts';
-import { parseConfigValue } from './parse-value.ts';
+import { parseConfigValue, unknownName } from './parse-value.ts';
 import { scheduleProblem } from './schedule-keys.ts';
 import { topicConfigKeys } from './topic-keys.ts';
 
@@ -52,45 +49,6 @@ function delayProblem(overrides: ReadonlyMap<string, string | null>): Validation
   return `retention.ms (${retentionMs}) must be longer than jackdaw.delivery.delay.ms (${delayMs}), or -1`;
 }
 
-export interface BrokerConfigChange {
-  readonly name: string;
-  readonly value: string | null;
-  /** `broker`: the override of one broker; `cluster`: the default of all of them (empty resource name). */
-  readonly scope: 'broker' | 'cluster';
-}
-
-/** Keystore and truststore configs, which can be changed dynamically only per listener (`SslConfigs.RECONFIGURABLE_CONFIGS`). */
-const listenerOnlyKeyPattern = /^ssl\.(keystore|truststore|key)\./;
-
-/** Validates a dynamic broker config change (`DynamicBrokerConfig.validateConfigs`). */
-export function validateBrokerConfigChange(change: BrokerConfigChange): ValidationError | null {
-  const guard = missingGuard(change.name, change.value ?? '');
-  if (guard !== null) return `Invalid value for configuration ${change.name}: ${guardProblem(guard, change.value ?? '')}`;
-  const listenerKey = listenerKeyOf(change.name);
-  if (listenerKey !== null) return validateListenerConfigChange(change, listenerKey.key);
-  const key = brokerConfigKeys.get(change.name);
-  if (key === undefined) return unknownName(brokerConfigKeys, 'broker', change.name);
-  if (key.updateMode === 'read-only') return `Cannot update these configs dynamically: [${key.name}]`;
-  if (key.updateMode === 'per-broker' && change.scope === 'cluster') {
-    return `Cannot update these configs at default cluster level, broker id must be specified: [${key.name}]`;
-  }
-  if (listenerOnlyKeyPattern.test(key.name)) {
-    return `These security configs can be dynamically updated only per-listener using the listener prefix: [${key.name}]`;
-  }
-  return validateIn(brokerConfigKeys, 'broker', change);
-}
-
-/** Listener configs cannot be set cluster-wide, because each broker has its own certificates. */
-function validateListenerConfigChange({ name, value, scope }: BrokerConfigChange, key: ConfigKey): ValidationError | null {
-  if (key.updateMode === 'read-only') return `Cannot update these configs dynamically: [${name}]`;
-  if (scope === 'cluster') {
-    return `Cannot update these configs at default cluster level, broker id must be specified: [${name}]`;
-  }
-  if (value === null) return `Null value not supported for broker configs: ${name}`;
-  const parsed = parseConfigValue(key, value);
-  return parsed.ok ? null : parsed.error;
-}
-
 export function validateGroupConfig(name: string, value: string | null): ValidationError | null {
   return validateIn(groupConfigKeys, 'group', { name, value });
 }
@@ -114,12 +72,6 @@ function validateIn(table: ConfigTable, what: string, { name, value }: NamedValu
   if (value === null) return `Null value not supported for ${what} configs: ${name}`;
   const parsed = parseConfigValue(key, value);
   return parsed.ok ? null : parsed.error;
-}
-
-function unknownName(table: ConfigTable, what: string, name: string): string {
-  const nearest = nearestName(name, table.keys());
-  const hint = nearest === null ? '' : ` (did you mean ${nearest}?)`;
-  return `Unknown ${what} config name: ${name.slice(0, 256)}${hint}`;
 }
 
 function numberOf(overrides: ReadonlyMap<string, string | null>, name: string): number {

@@ -17,11 +17,13 @@ import { protectedDefaultKey, protectedKey } from '../config/protection-keys.ts'
 import { isScheduleKey, unworkableScheduleProblem } from '../config/schedule-keys.ts';
 import { topicConfigKeys } from '../config/topic-keys.ts';
 import {
-  validateBrokerConfigChange,
+  validateClientMetricsConfig,
   validateGroupConfig,
   validateMirrorConfig,
+  validateTopicConfig,
   validateTopicConfigs,
 } from '../config/validate.ts';
+import { validateBrokerConfigChange } from '../config/validate-broker.ts';
 import {
   jackdawLevel,
   jackdawLevels,
@@ -52,7 +54,8 @@ export interface ConfigChangeSet extends ConfigResource {
 }
 
 /** Returns the validation error for a config change, or null. */
-export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet, context: ControllerContext): ApiError | null {
+export function checkConfigChange(image: MetadataImage, proposed: ConfigChangeSet, context: ControllerContext): ApiError | null {
+  const change = withoutIgnoredOverrides(proposed);
   const error = checkMinIsrChange(image, change) ?? checkLengths(change) ?? checkQueueRevision(image, change);
   if (error !== null) return error;
   switch (change.resourceType) {
@@ -76,6 +79,20 @@ export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet,
     default:
       return apiError('INVALID_REQUEST', `Unknown resource type ${change.resourceType}`);
   }
+}
+
+const valueValidators: ReadonlyMap<number, typeof validateTopicConfig> = new Map([
+  [configResourceTypes.topic, validateTopicConfig],
+  [configResourceTypes.group, validateGroupConfig],
+  [configResourceTypes.clientMetrics, validateClientMetricsConfig],
+]);
+
+/** An invalid value that an earlier release accepted must not block changes to the resource's other configs. */
+function withoutIgnoredOverrides(change: ConfigChangeSet): ConfigChangeSet {
+  const validate = valueValidators.get(change.resourceType);
+  if (validate === undefined) return change;
+  const kept = [...change.overrides].filter(([name, value]) => change.changes.has(name) || validate(name, value) === null);
+  return { ...change, overrides: new Map(kept) };
 }
 
 /** An older broker would ignore these configs, and deliver records out of order, too fast or too often. */
@@ -210,7 +227,11 @@ function checkBrokerResource(
   { resourceName, changes }: ConfigChangeSet,
   context: ControllerContext,
 ): ApiError | null {
-  if (resourceName !== '') {
+  // The overrides of an unregistered broker stay, and would apply again if it returned.
+  const removesStored = [...changes].every(
+    ([name, value]) => value === null && image.overridesOf(configResourceTypes.broker, resourceName).has(name),
+  );
+  if (resourceName !== '' && (changes.size === 0 || !removesStored)) {
     const error = checkBrokerName(image, resourceName, context);
     if (error !== null) return error;
   }

@@ -17,6 +17,7 @@ import { isQueueMark } from '../config/queue-keys.ts';
 import { withChanges } from '../config/retention.ts';
 import { storedTopicConfigValue } from '../config/schedule-keys.ts';
 import { isTrue } from '../config/validate-tier.ts';
+import { jackdawLevel, jackdawLevels } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { configKey, type ConfigResource } from '../image-parts.ts';
 import { describedOverrides } from '../mirrors/mirror-configs.ts';
@@ -136,7 +137,7 @@ export function replacingChanges(image: MetadataImage, resource: ReplacedResourc
   const nulls = resource.configs.filter(({ value }) => value === null).map(({ name }) => name);
   if (nulls.length > 0) return apiError('INVALID_REQUEST', `Null value not supported for : ${nulls.join(', ')}`);
   const changes = new Map<string, string | null>();
-  for (const { name, value } of resource.configs) changes.set(name, storedValue(resource.resourceType, name, value));
+  for (const { name, value } of resource.configs) changes.set(name, storedValue(image, resource.resourceType, name, value));
   for (const [name, value] of describedOverrides(image, resource.resourceType, resource.resourceName)) {
     const isProtecting = (name === protectedKey || name === protectedDefaultKey) && isTrue(value);
     if (!changes.has(name) && !isProtecting && !isQueueMark(name)) changes.set(name, null);
@@ -152,7 +153,7 @@ export function incrementalChanges(image: MetadataImage, resource: IncrementalRe
   const before = describedOverrides(image, resource.resourceType, resource.resourceName);
   const changes = new Map<string, string | null>();
   for (const alteration of resource.configs) {
-    const changed = alteredValue(resource.resourceType, alteration, before.get(alteration.name) ?? null);
+    const changed = alteredValue(image, resource.resourceType, alteration, before.get(alteration.name) ?? null);
     if (changed !== null && typeof changed === 'object') return changed;
     changes.set(alteration.name, changed);
   }
@@ -160,9 +161,14 @@ export function incrementalChanges(image: MetadataImage, resource: IncrementalRe
 }
 
 /** Returns the value after the operation, null if it is deleted, or an error. */
-function alteredValue(resourceType: number, alteration: Alteration, before: string | null): string | null | ApiError {
+function alteredValue(
+  image: MetadataImage,
+  resourceType: number,
+  alteration: Alteration,
+  before: string | null,
+): string | null | ApiError {
   const { name, configOperation } = alteration;
-  const value = storedValue(resourceType, name, alteration.value);
+  const value = storedValue(image, resourceType, name, alteration.value);
   switch (configOperation) {
     case operations.set:
       return value;
@@ -183,8 +189,13 @@ function alteredValue(resourceType: number, alteration: Alteration, before: stri
   }
 }
 
-function storedValue(resourceType: number, name: string, value: string | null): string | null {
-  return resourceType === configResourceTypes.topic && value !== null ? storedTopicConfigValue(name, value) : value;
+function storedValue(image: MetadataImage, resourceType: number, name: string, value: string | null): string | null {
+  if (value === null) return null;
+  if (resourceType === configResourceTypes.topic) return storedTopicConfigValue(name, value);
+  // Every negative retention time means no limit, but one below −1 crashes a broker of release 0.8.0.
+  const isUnlimited =
+    resourceType === configResourceTypes.broker && name === 'log.retention.ms' && /^-0*[1-9]\d*$/.test(value.trim());
+  return isUnlimited && jackdawLevel(image) < jackdawLevels.since090 ? '-1' : value;
 }
 
 function alteredList(items: readonly string[], given: readonly string[], isAppending: boolean): readonly string[] {

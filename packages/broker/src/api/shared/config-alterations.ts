@@ -2,14 +2,29 @@
  * Logic shared by AlterConfigs and IncrementalAlterConfigs: the broker handles some resources locally and forwards the others.
  *
  * A per-broker config is accepted only by that broker, because only it can validate the values, and log levels exist only in
- * its process. Everything else goes to the controller in one request. Results keep the order of the request.
+ * its process. While a broker is down, any other accepts the removal of its configs. Everything else goes to the controller in
+ * one request. Results keep the order of the request.
  */
-import { apiError, configKey, configResourceTypes, noError, type ApiError, type ConfigResource } from '@jackdaw/metadata';
+import {
+  apiError,
+  configKey,
+  configResourceTypes,
+  ConfigView,
+  noError,
+  perAddressKeys,
+  withChanges,
+  type ApiError,
+  type ConfigMap,
+  type ConfigResource,
+  type IgnoredConfig,
+  type MetadataImage,
+} from '@jackdaw/metadata';
 import { limitTable, type NodeId } from '@jackdaw/base';
 import { clusterResourceName } from '@jackdaw/protocol';
 import { cordonedKey, validateCordon } from '../../runtime/config/cordoned-log-dirs.ts';
 import { to } from '../../core/security/access-guard.ts';
 import type { ElementRule } from '../dispatch/access-rules.ts';
+import type { BrokerServices } from '../dispatch/broker-services.ts';
 import type { RequestError } from '../dispatch/handler.ts';
 
 const clusterResourceTypes: ReadonlySet<number> = new Set([
@@ -35,8 +50,12 @@ export function configAccess(operation: 'ALTER_CONFIGS' | 'DESCRIBE_CONFIGS'): E
   };
 }
 
+/** Kafka's `AlterConfigOp`. */
+export const configOperations = { set: 0, delete: 1 } as const;
+
 export interface AlteredResource extends ConfigResource {
-  readonly configs: readonly { readonly name: string; readonly value: string | null }[];
+  /** Only IncrementalAlterConfigs has operations. */
+  readonly configs: readonly { readonly name: string; readonly value: string | null; readonly configOperation?: number }[];
 }
 
 /** A local error, or a result in the controller's response. */
@@ -87,7 +106,8 @@ export function checkConfigCount({ length }: readonly unknown[]): ApiError | nul
 }
 
 /** Runs the checks that are common to both APIs. Returns null if the resource is valid. */
-export function checkResource(nodeId: NodeId, { resourceType, resourceName, configs }: AlteredResource): ApiError | null {
+export function checkResource(broker: Pick<BrokerServices, 'nodeId' | 'image'>, resource: AlteredResource): ApiError | null {
+  const { resourceType, resourceName, configs } = resource;
   const tooMany = checkConfigCount(configs);
   if (tooMany !== null) return tooMany;
   if (new Set(configs.map(({ name }) => name)).size !== configs.length) {
@@ -100,10 +120,42 @@ export function checkResource(nodeId: NodeId, { resourceType, resourceName, conf
     case configResourceTypes.mirror:
       return null;
     case configResourceTypes.broker:
-      return resourceName === '' ? null : checkNodeId(nodeId, resourceName, 'broker id, expected');
+      if (resourceName === '' || isRemovalForStoppedBroker(broker.image(), resource)) return null;
+      return checkNodeId(broker.nodeId, resourceName, 'broker id, expected');
     default:
       return apiError('INVALID_REQUEST', `Unknown resource type ${resourceType}`);
   }
+}
+
+/** One of a broker's own configs may be the reason why it cannot start. */
+function isRemovalForStoppedBroker(image: MetadataImage, { resourceName, configs }: AlteredResource): boolean {
+  const id = intOf(resourceName);
+  if (id === null || image.brokers.get(id)?.fenced === false) return false;
+  return configs.length > 0 && configs.every(({ configOperation }) => configOperation === configOperations.delete);
+}
+
+/**
+ * Checks that the per-address limits still admit a client after the change. The controller cannot, because the result depends on
+ * this broker's config file.
+ */
+export function checkPerAddressLimits<R extends AlteredResource>(
+  { nodeId, image, config: { view } }: Pick<BrokerServices, 'nodeId' | 'image' | 'config'>,
+  resource: R,
+  changesOf: (image: MetadataImage, resource: R) => ReadonlyMap<string, string | null> | ApiError,
+): ApiError | null {
+  if (resource.resourceType !== configResourceTypes.broker) return null;
+  const changes = changesOf(image(), resource);
+  if ('errorCode' in changes || !perAddressKeys.some((name) => changes.has(name))) return null;
+  const layerOf = (name: string): ConfigMap => {
+    const stored = image().overridesOf(configResourceTypes.broker, name);
+    return name === resource.resourceName ? withChanges(stored, changes) : stored;
+  };
+  const next = new ConfigView(view.layers.staticBroker);
+  next.replaceDynamic({ dynamicBroker: layerOf(String(nodeId)), dynamicDefault: layerOf('') });
+  const isNew = ({ scope, name }: IgnoredConfig): boolean =>
+    typeof changes.get(name) === 'string' || !view.ignored.some((old) => old.scope === scope && old.name === name);
+  const ignored = next.ignored.find((one) => perAddressKeys.some((name) => name === one.name) && isNew(one));
+  return ignored === undefined ? null : apiError('INVALID_REQUEST', ignored.reason);
 }
 
 /** Checks that the cordoned paths are log directories of this broker, which only it can know. Returns null if they are. */

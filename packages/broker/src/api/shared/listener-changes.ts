@@ -26,10 +26,12 @@ const startupOnlyKeys: ReadonlySet<string> = new Set([
 ]);
 
 export function checkListenerChanges(
-  { config: { view }, identityOf, clock }: Pick<BrokerServices, 'config' | 'identityOf' | 'clock'>,
-  { resourceType, configs }: AlteredResource,
+  { config: { view, nodeId }, identityOf, clock }: Pick<BrokerServices, 'config' | 'identityOf' | 'clock'>,
+  { resourceType, resourceName, configs }: AlteredResource,
 ): ApiError | null {
   if (resourceType !== configResourceTypes.broker) return null;
+  // A removal for a broker that is down says nothing about this broker's certificates.
+  if (resourceName !== '' && Number(resourceName) !== nodeId) return null;
   for (const { name, value } of configs) {
     if (value === null || brokerKeyNamed(name)?.sensitive !== true || view.references.inDynamic(value).ok) continue;
     // Omit the cause, so that a client that may alter configs cannot probe which files exist on this machine.

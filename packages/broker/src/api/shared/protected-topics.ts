@@ -42,7 +42,7 @@ export function checkProtectedConfigs<R extends AlteredResource>(
 ): Promise<Map<R, ApiError>> {
   const mayDescribe = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
   return findProtected(broker, resources, (protection, resource) => {
-    const changes = checkResource(broker.nodeId, resource) ?? changesOf(broker.image(), resource);
+    const changes = checkResource(broker, resource) ?? changesOf(broker.image(), resource);
     return 'errorCode' in changes ? null : protection.checkChange(resource, changes, mayDescribe);
   });
 }

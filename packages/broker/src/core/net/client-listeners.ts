@@ -2,12 +2,11 @@
  * A broker's Kafka client listeners. They are bound together at startup, and opened once the broker is ready to serve.
  */
 import { TurnScheduler, type Limits } from '@jackdaw/base';
-import type { NumberKey } from '@jackdaw/metadata';
+import { perAddressLimits, type NumberKey } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import type { ListenerConfig } from '../../runtime/config/network-config.ts';
 import type { Platform } from '../../runtime/platform/platform.ts';
 import { boundListener, type BoundListener } from '../../runtime/config/bound-listener.ts';
-import { perAddressLimits } from '../../runtime/config/per-address-limits.ts';
 import { limitedNetwork, type ConnectionQuotas, type LimitedNetwork, type ListenerQuotas } from './limited-network.ts';
 import { ListenerSettings } from '../security/listener-settings.ts';
 import type { ListenerGuard } from '../security/listener-guard.ts';

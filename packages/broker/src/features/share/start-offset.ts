@@ -1,11 +1,10 @@
 /** Resolves a share group's start offset in a partition that it has never read (`share.auto.offset.reset`). */
 import type { Clock, Offset } from '@jackdaw/base';
+import { resetDurationMs } from '@jackdaw/metadata';
 import { ErrorCode, isError } from '@jackdaw/protocol';
 import { brokerOwner, searchBothTiers } from '../../core/fetch/both-tiers.ts';
 import type { TimestampSearches } from '../../core/fetch/timestamp-searches.ts';
 import type { LeaderPartition } from '../../core/replica/topic-lookup.ts';
-
-const byDuration = /^by_duration:P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i;
 
 /** How long a search waits for the object store. The partition is then loaded again. */
 const storeTimeoutMs = 5_000;
@@ -24,9 +23,9 @@ export async function startOffsetOf(
   }
   const end = replica.bounds.visibleEndOffset;
   if (end === null || !leader.isHighWatermarkReady) return { errorCode: ErrorCode.OFFSET_NOT_AVAILABLE };
-  const durationMs = durationMsOf(reset);
+  const durationMs = resetDurationMs(reset);
   if (durationMs === null) return end;
-  const timestampMs = clock.wallMs() - durationMs;
+  const timestampMs = Math.max(0, clock.wallMs() - durationMs);
   const deadlineMs = clock.monotonicMs() + storeTimeoutMs;
   const found = await searchBothTiers(
     {
@@ -39,12 +38,4 @@ export async function startOffsetOf(
     (maxBytes) => replica.reader.offsetForTimestamp(leader, timestampMs, end, maxBytes),
   );
   return isError(found) ? { errorCode: found } : (found?.offset ?? end);
-}
-
-/** Returns the duration of a `by_duration` strategy, or null for `latest`. */
-function durationMsOf(reset: string): number | null {
-  const parts = byDuration.exec(reset);
-  if (parts === null) return null;
-  const [days, hours, minutes, seconds] = parts.slice(1).map((part) => Number(part ?? 0)) as [number, number, number, number];
-  return (((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1_000;
 }

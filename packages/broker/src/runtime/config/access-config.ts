@@ -5,7 +5,6 @@
  */
 import { superUsersOf, type AuthorizerSettings, type ConfigView } from '@jackdaw/metadata';
 import type { ConfigDiagnostics } from './diagnostics.ts';
-import { perAddressLimits } from './per-address-limits.ts';
 
 const classKey = 'authorizer.class.name';
 const superUsersKey = 'super.users';
@@ -25,12 +24,6 @@ export function authorizerSettingsOf(view: ConfigView): AuthorizerSettings | nul
 }
 
 export function checkAccess(view: ConfigView, diagnostics: ConfigDiagnostics): void {
-  const overridesKey = 'max.connections.per.ip.overrides';
-  if (perAddressLimits(view.string(overridesKey) ?? '') === null)
-    diagnostics.error(
-      overridesKey,
-      'expected address:limit pairs, such as 10.0.0.1:100,10.0.0.2:200; host names are not resolved',
-    );
   const className = (view.string(classKey) ?? '').trim();
   if (className !== '' && !isStandard(className)) {
     diagnostics.error(classKey, 'only the ACL-based StandardAuthorizer is supported (docs/operate/security.md)');

@@ -10,10 +10,12 @@ import {
   foreignBrokerKeys,
   groupBrokerKey,
   guardKeys,
+  inheritances,
   limitedGroupKeys,
   isIgnoredBrokerKey,
   largestBatchBytes,
   reliesOnZooKeeper,
+  validateInheritedValue,
   zooKeeperWarning,
   type ConfigView,
   type NumberKey,
@@ -35,12 +37,7 @@ export function checkValues(view: ConfigView, diagnostics: ConfigDiagnostics): v
   checkClusterId(view, diagnostics);
   checkAccess(view, diagnostics);
   checkGuards(view, diagnostics);
-  for (const name of ['log.roll.ms', 'log.retention.ms', 'log.retention.minutes', 'log.retention.hours'] as const) {
-    const value = view.value(name);
-    const mayBeUnlimited = name !== 'log.roll.ms';
-    if (typeof value !== 'number' || value >= 1 || (mayBeUnlimited && value === -1)) continue;
-    diagnostics.error(name, mayBeUnlimited ? 'it must be -1 (no limit) or at least 1' : 'it must be at least 1');
-  }
+  checkInheritedValues(view, diagnostics);
   atMost(view, diagnostics, [
     'group.min.session.timeout.ms',
     'group.max.session.timeout.ms',
@@ -51,6 +48,16 @@ export function checkValues(view: ConfigView, diagnostics: ConfigDiagnostics): v
     'log.cleaner.max.compaction.lag.ms',
     'otherwise a record would be due for compaction before it is eligible',
   ]);
+}
+
+/** Checks the broker configs that supply a default for topics or groups. One that another takes precedence over is never used. */
+function checkInheritedValues(view: ConfigView, diagnostics: ConfigDiagnostics): void {
+  for (const [name, { key, synonym }] of inheritances) {
+    const text = view.textByName(name);
+    if (text === null || key.synonyms.find((one) => view.textByName(one.name) !== null) !== synonym) continue;
+    const error = validateInheritedValue(name, text);
+    if (error !== null) diagnostics.error(name, `${error}; correct it or remove the key`);
+  }
 }
 
 export function warnAboutRiskySettings(view: ConfigView, network: NetworkConfig, diagnostics: ConfigDiagnostics): void {

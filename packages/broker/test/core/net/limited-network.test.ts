@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Ledger, ManualClock } from '@jackdaw/base';
-import { perAddressLimits } from '../../../src/runtime/config/per-address-limits.ts';
+import { perAddressLimits } from '@jackdaw/metadata';
 import { limitedNetwork, type ConnectionQuotas, type ListenerQuotas } from '../../../src/core/net/limited-network.ts';
 import type { ClientSocket, ListenOptions } from '../../../src/runtime/platform/socket-network.ts';
 

@@ -475,7 +475,16 @@ test('broker.id is an alias of node.id and must not differ from it', () => {
 test('inconsistent values are rejected', () => {
   assert.ok(load({ keys: { 'group.min.session.timeout.ms': '0' } }).ok);
   assert.match(errorsOf({ 'group.min.session.timeout.ms': '2000000' }), /at most group\.max\.session\.timeout\.ms/);
-  assert.match(errorsOf({ 'log.retention.ms': '0' }), /-1 \(no limit\) or at least 1/);
+  assert.match(errorsOf({ 'log.retention.ms': '0' }), /at least 1, or -1 for no limit/);
+  for (const key of ['log.roll.jitter.ms', 'log.flush.interval.ms', 'log.flush.scheduler.interval.ms'])
+    assert.match(errorsOf({ [key]: '-1' }), new RegExp(`${key}=-1 .*at least 0`));
+  for (const sets of [
+    ['log.retention.ms=-5'],
+    ['log.retention.hours=-5'],
+    ['log.flush.scheduler.interval.ms=-1', 'log.flush.interval.ms=1000'],
+    ['max.connections=0', 'jackdaw.console.max.bytes=0'],
+  ])
+    assert.ok(loadConfig({ env: {}, sets }).ok, sets.join());
   assert.match(errorsOf({ 'log.roll.ms': '-1' }), /at least 1/);
   assert.match(errorsOf({ 'log.dirs': '/a,/a' }), /listed twice/);
   assert.match(errorsOf({ 'log.dirs': '' }), /at least one directory/);

@@ -21,18 +21,18 @@ export const command = defineCommand({
     const name = id === 'default' ? '' : String(Number(id));
     return runConfigCommand(
       context,
-      { type: 'broker', name, expect: (cluster) => expectRunning(cluster, name) },
+      { type: 'broker', name, expect: (cluster) => expectBroker(cluster, name, { mayBeDown: action === 'unset' }) },
       { action, entries, withDefaults: all },
     );
   },
 });
 
 /**
- * Throws unless the named broker is running, because a broker validates and describes its own configs. An empty name means the
- * cluster default and needs no check.
+ * Throws unless the named broker is running, because a broker validates and describes its own configs. Only a removal works
+ * without it. An empty name means the cluster default and needs no check.
  */
-async function expectRunning(cluster: Cluster, name: string): Promise<void> {
-  if (name === '') return;
+async function expectBroker(cluster: Cluster, name: string, { mayBeDown }: { mayBeDown: boolean }): Promise<void> {
+  if (name === '' || mayBeDown) return;
   const { brokers } = await describeCluster(cluster);
   const broker = brokers.find(({ nodeId }) => String(nodeId) === name);
   if (broker?.isFenced === false) return;

@@ -1,5 +1,7 @@
 /** Parses per-address connection limits. */
-import { clientHost } from '@jackdaw/metadata';
+import { clientHost } from '../access/host-pattern.ts';
+
+export const perAddressKeys = ['max.connections.per.ip', 'max.connections.per.ip.overrides'] as const;
 
 /** Parses `max.connections.per.ip.overrides` into limits by address. Returns null if the text is invalid. */
 export function perAddressLimits(text: string): ReadonlyMap<string, number> | null {
