@@ -4,6 +4,7 @@
  */
 import { ErrorCode, zeroUuid, type FetchResponse } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
+import { listOffsets } from './admin/offsets.ts';
 import type { Cluster } from './cluster.ts';
 import { expectSuccess, KafkaError } from './errors.ts';
 import type { AbortedTransaction } from './fetched-batches.ts';
@@ -40,6 +41,18 @@ type FetchPosition = FetchBatchesParams['from'][number];
 
 /** Returns one result per entry of `from`, in order. Retries after leader changes until the client's deadline. */
 export async function fetchBatches(cluster: Cluster, params: FetchBatchesParams): Promise<FetchedRange[]> {
+  const ranges = await fetchOnce(cluster, params);
+  const withheld = ranges.filter(({ kind, offset, end }) => kind === 'empty' && offset < end);
+  if (withheld.length === 0) return ranges;
+  // A new leader serves its last records only once it knows the high watermark, and ListOffsets is retried until then.
+  await listOffsets(
+    cluster,
+    withheld.map(({ partition }) => ({ topic: params.topic, partition, at: 'latest' })),
+  );
+  return await fetchOnce(cluster, params);
+}
+
+async function fetchOnce(cluster: Cluster, params: FetchBatchesParams): Promise<FetchedRange[]> {
   const found = new Map<FetchPosition, FetchedRange>();
   await cluster.retrying(() => fetchFromLeaders(cluster, params, found), { what: `read ${params.topic}` });
   return params.from.map((position) => found.get(position) as FetchedRange);

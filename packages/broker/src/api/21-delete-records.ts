@@ -49,7 +49,7 @@ export const deleteRecordsHandler = defineHandler({
       for (const requested of partitions) {
         if (slices.isOver) await new Promise<void>(slices.next);
         if (protectionErrors.has(name)) deletions.push(failed(requested.partitionIndex, ErrorCode.POLICY_VIOLATION));
-        else deletions.push(await deleteBefore(broker, name, requested, deadlineMs));
+        else deletions.push(await deleteBefore(broker, name, requested, deadlineMs, connection));
       }
     }
     const results = topics.map(async ({ name, partitions }) => ({
@@ -82,6 +82,7 @@ async function deleteBefore(
   name: string,
   { partitionIndex, offset }: RequestedPartition,
   deadlineMs: number,
+  connection: RequestContext['connection'],
 ): Promise<Deletion | Result> {
   const topic = findTopic(broker.image(), { name, id: '' });
   if (isError(topic)) return failed(partitionIndex, topic);
@@ -93,6 +94,13 @@ async function deleteBefore(
   if (isCompacting && !isDeleting) return failed(partitionIndex, ErrorCode.POLICY_VIOLATION);
   const { replica, leader } = leaderPartition;
   const isExplicit = offset !== highWatermarkOffset;
+  // A new leader's stale high watermark would spare acknowledged records, or put their offsets out of range (A10).
+  while (!leader.isHighWatermarkReady && (!isExplicit || offset > leader.highWatermark)) {
+    const leftMs = deadlineMs - broker.clock.monotonicMs();
+    if (leftMs <= 0 || connection.isClosed) return failed(partitionIndex, ErrorCode.REQUEST_TIMED_OUT);
+    await new Promise<void>((resolve) => broker.timers.setTimer(Math.min(followerCheckMs, leftMs), resolve));
+    if (replica.leader !== leader) return failed(partitionIndex, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
   const requestedOffset = isExplicit ? offset : (replica.bounds.visibleEndOffset ?? -1);
   if (requestedOffset < 0 || requestedOffset > replica.bounds.cleanupLimit) {
     return failed(partitionIndex, ErrorCode.OFFSET_OUT_OF_RANGE);

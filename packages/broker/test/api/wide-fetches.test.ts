@@ -23,7 +23,7 @@ function wideBroker(readMs = 0) {
   const host = { clock, onCorrupt: () => undefined, onStorageFailure: () => undefined };
   const work = { reads: 0, fetchRequests: 0, bytesOut: 0 };
   const hosted = all.map((partition) => {
-    const state = { highWatermark: 5, logStartOffset: 0, logEndOffset: 5 };
+    const state = { highWatermark: 5, leaderEpochStartOffset: 0, logStartOffset: 0, logEndOffset: 5 };
     const replica = new Partition({ topicName: 't', topicId: 'id', partition }, { state: {} } as DesiredPartition, host);
     const checkEpoch = (): ErrorCode => {
       work.reads++;

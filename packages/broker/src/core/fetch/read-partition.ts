@@ -6,6 +6,11 @@
  * that is not in the leader's log is reported either as out of range or as diverged in an earlier leader epoch (KIP-320).
  * Consumers with a rack may be redirected to a follower, which applies the same rules (`nearest-replica.ts`).
  *
+ * A replica that does not know the high watermark yet serves the records that it knows to be committed, and reports the ends that
+ * it is about to reach (A10). Its own high watermark would make consumers stop early, and so would −1 in tools that test for
+ * `offset + 1 >= highWatermark`. An error is no option either: kafka-go passes OFFSET_NOT_AVAILABLE to the application, old Java
+ * clients throw, and @platformatic/kafka gives up after three retries of any error.
+ *
  * Only the leader serves offsets below the local log start offset. It never waits for the object store here: the result is empty
  * until the records have been downloaded, and is never OFFSET_OUT_OF_RANGE because the store is unavailable (H4, H5).
  */
@@ -17,6 +22,7 @@ import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { findTopic } from '../replica/topic-lookup.ts';
 import { mayBeBehindConsumer } from '../replica/isolated-leader.ts';
 import type { Partition } from '../replica/partition.ts';
+import type { PartitionEnds } from '../replica/partition-bounds.ts';
 import { authorizeDelayedRead, type DelayedReader } from './delayed-records.ts';
 import type { FetchPartition } from './fetch-partitions.ts';
 import { followedPartition, nearestReplica, type ConsumerLocation, type ReadablePartition } from './nearest-replica.ts';
@@ -25,6 +31,8 @@ export interface PartitionRead {
   readonly errorCode: ErrorCode;
   readonly highWatermark: number;
   readonly lastStableOffset: number;
+  /** If set, the response carries these ends instead of the two above, which still limit what is read. */
+  readonly pendingEnds: PartitionEnds | null;
   readonly logStartOffset: number;
   readonly diverging: { readonly epoch: number; readonly endOffset: number } | null;
   readonly records: readonly Uint8Array[];
@@ -174,7 +182,10 @@ function isNotReplicatedYet({ follower, bounds, leaderEndOffset }: Partition, { 
 const noRecords: readonly Uint8Array[] = [];
 const noneAborted: readonly AbortedOffsets[] = [];
 
-type Bounds = Pick<PartitionRead, 'highWatermark' | 'lastStableOffset' | 'logStartOffset' | 'replica' | 'abortedTransactions'>;
+type Bounds = Pick<
+  PartitionRead,
+  'highWatermark' | 'lastStableOffset' | 'pendingEnds' | 'logStartOffset' | 'replica' | 'abortedTransactions'
+>;
 
 /** Returns the readable range. Returns null on a topic with a delivery delay until that range is known, shortly after startup. */
 function boundsOf(replica: Partition, { isCommittedOnly, delayedReader = null }: ReadLimits): Bounds | null {
@@ -183,7 +194,15 @@ function boundsOf(replica: Partition, { isCommittedOnly, delayedReader = null }:
   const lastStableOffset = bounds.lastStableOffsetFor(delayedReader !== null);
   if (highWatermark === null || lastStableOffset === null) return null;
   const abortedTransactions = isCommittedOnly ? noneAborted : null;
-  return { highWatermark, lastStableOffset, logStartOffset: bounds.reportedLogStartOffset, replica, abortedTransactions };
+  const pendingEnds = bounds.pendingEndsFor(delayedReader !== null);
+  return {
+    highWatermark,
+    lastStableOffset,
+    pendingEnds,
+    logStartOffset: bounds.reportedLogStartOffset,
+    replica,
+    abortedTransactions,
+  };
 }
 
 function dataRead(bounds: Bounds, read: Extract<ReadResult, { kind: 'data' }>, maxOffset: number): PartitionRead {
@@ -192,6 +211,7 @@ function dataRead(bounds: Bounds, read: Extract<ReadResult, { kind: 'data' }>, m
     errorCode: ErrorCode.NONE,
     highWatermark: bounds.highWatermark,
     lastStableOffset: bounds.lastStableOffset,
+    pendingEnds: bounds.pendingEnds,
     logStartOffset: bounds.logStartOffset,
     diverging: null,
     records,
@@ -209,13 +229,14 @@ function downloading(bounds: Bounds, whenReady: Promise<void> | null): Partition
 
 /** Builds an empty result. This is a hot path, so all results list their fields in the same order to share one object shape. */
 function emptyRead(
-  { highWatermark, lastStableOffset, logStartOffset, replica, abortedTransactions }: Bounds,
+  { highWatermark, lastStableOffset, pendingEnds, logStartOffset, replica, abortedTransactions }: Bounds,
   diverging: PartitionRead['diverging'],
 ): PartitionRead {
   return {
     errorCode: ErrorCode.NONE,
     highWatermark,
     lastStableOffset,
+    pendingEnds,
     logStartOffset,
     diverging,
     records: noRecords,
@@ -227,12 +248,18 @@ function emptyRead(
   };
 }
 
+/** Returns the ends to send to the consumer. */
+export function reportedEnds(read: PartitionRead): PartitionEnds {
+  return read.pendingEnds ?? read;
+}
+
 /** Builds the result for a partition that failed with `errorCode`. */
 export function failed(errorCode: ErrorCode): PartitionRead {
   return {
     errorCode,
     highWatermark: -1,
     lastStableOffset: -1,
+    pendingEnds: null,
     logStartOffset: -1,
     diverging: null,
     records: noRecords,

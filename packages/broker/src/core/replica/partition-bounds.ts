@@ -6,8 +6,9 @@
  *
  * The values are live, so read them again after an await. The log's offsets are 0 until it is open.
  */
-import type { Offset } from '@jackdaw/base';
+import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
+import type { PartitionLeader } from '@jackdaw/replication';
 import type { RemoteLog } from './remote-log.ts';
 import type { Visibility } from './visibility.ts';
 
@@ -19,9 +20,24 @@ export interface ReadIsolation {
   readonly includesHidden: boolean;
 }
 
-export interface BoundedReplica {
-  readonly log: Pick<PartitionLog, 'logStartOffset' | 'durableStartOffset' | 'logEndOffset' | 'lastStableOffset'> | null;
+/** The two ends of a partition that a Fetch response carries. */
+export interface PartitionEnds {
   readonly highWatermark: Offset;
+  readonly lastStableOffset: Offset;
+}
+
+type BoundedLog = Pick<
+  PartitionLog,
+  'logStartOffset' | 'durableStartOffset' | 'logEndOffset' | 'lastStableOffset' | 'leaderEpochs' | 'transactionalProducers'
+>;
+
+export interface BoundedReplica {
+  readonly log: BoundedLog | null;
+  readonly highWatermark: Offset;
+  readonly leader: Pick<PartitionLeader, 'leaderEpochStartOffset'> | null;
+  readonly leaderEpoch: LeaderEpoch;
+  /** False while the high watermark is still the one from the checkpoint. */
+  readonly hasReplicated: boolean;
   readonly remote: Pick<RemoteLog, 'manifest'> | null;
   readonly visibility: Pick<Visibility, 'hiddenFrom'>;
 }
@@ -111,5 +127,28 @@ export class PartitionBounds {
   /** Returns the end of the records that a client may read, or null while it is unknown. */
   endOffsetFor({ isCommittedOnly, includesHidden }: ReadIsolation): Offset | null {
     return isCommittedOnly ? this.lastStableOffsetFor(includesHidden) : this.highWatermarkFor(includesHidden);
+  }
+
+  /**
+   * After an election or a restart, the high watermark may be below records that were acknowledged (A10). Until it has caught up,
+   * this returns the ends that the replica is about to reach, which cover every acknowledged record. Otherwise it returns null.
+   */
+  pendingEndsFor(includesHidden: boolean): PartitionEnds | null {
+    const inheritedEndOffset = this.#inheritedEndOffset;
+    if (this.highWatermark >= inheritedEndOffset) return null;
+    const { log, visibility } = this.#replica;
+    const highWatermark = Math.min(inheritedEndOffset, includesHidden ? Infinity : (visibility.hiddenFrom ?? Infinity));
+    // Do not call `log.lastStableOffset` with this offset, because it forgets the transactions that it takes for committed.
+    const firstOpenOffset = log?.transactionalProducers()[0]?.currentTxnStartOffset ?? Infinity;
+    return { highWatermark, lastStableOffset: Math.min(highWatermark, Math.max(firstOpenOffset, this.localLogStartOffset)) };
+  }
+
+  /** The end of the records that an earlier leader, or the current one before this broker's restart, may have committed. */
+  get #inheritedEndOffset(): Offset {
+    const { leader, leaderEpoch, hasReplicated, log } = this.#replica;
+    if (leader !== null) return leader.leaderEpochStartOffset;
+    // A follower serves consumers only while it is in sync, so it has every committed record.
+    const latest = log?.leaderEpochs.at(-1);
+    return hasReplicated && latest?.epoch === leaderEpoch ? latest.startOffset : this.logEndOffset;
   }
 }

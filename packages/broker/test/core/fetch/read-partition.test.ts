@@ -8,7 +8,7 @@ import type { PartitionFollower, PartitionLeader } from '@jackdaw/replication';
 import type { BrokerServices } from '../../../src/api/dispatch/broker-services.ts';
 import type { FetchPartition } from '../../../src/core/fetch/fetch-partitions.ts';
 import { ReadAhead } from '../../../src/core/replica/read-ahead.ts';
-import { readPartition } from '../../../src/core/fetch/read-partition.ts';
+import { readPartition, reportedEnds } from '../../../src/core/fetch/read-partition.ts';
 import { ResponseMemory } from '../../../src/core/net/response-memory.ts';
 import { systemPlatform } from '../../../src/runtime/platform/system-platform.ts';
 import { Partition, type DesiredPartition, type Role } from '../../../src/core/replica/partition.ts';
@@ -30,12 +30,14 @@ const limits = { owner: 'alice', maxBytes: 1_000, minOneBatch: true, isCommitted
 /** Creates a broker that leads one partition, whose log reads complete when the test calls `finish`. */
 function slowBroker() {
   let finish: (read: object) => void = () => undefined;
-  const leader = { highWatermark: 10, checkEpoch: () => ErrorCode.NONE, replicas: [1, 2, 3] };
+  const leader = { highWatermark: 10, leaderEpochStartOffset: 0, checkEpoch: () => ErrorCode.NONE, replicas: [1, 2, 3] };
   const asked: ReadOptions[] = [];
   const log = {
     logStartOffset: 0,
     logEndOffset: 10,
-    lastStableOffset: () => 4,
+    lastStableOffset: (highWatermark: number) => Math.min(highWatermark, 4),
+    transactionalProducers: () => [{ currentTxnStartOffset: 4 }],
+    leaderEpochs: [{ epoch: 5, startOffset: 0 }],
     // The test controls when a read completes, so it must not wait for its turn first.
     isCached: () => true,
     read: (options: ReadOptions) => {
@@ -54,7 +56,7 @@ function slowBroker() {
   const [replicas, topicConfigs] = [{ getById: () => replica }, { of: () => ({ isRestoreIncomplete: false }) }];
   const broker: unknown = { image: () => image, replicas, topicConfigs, lifecycle, responseMemory, readAhead };
   const read = { kind: 'records', chunks: [new Uint8Array(70)], sizeBytes: 70, nextOffset: 10 };
-  return { broker: broker as BrokerServices, localReplica: replica, lifecycle, asked, finish: () => finish(read) };
+  return { broker: broker as BrokerServices, localReplica: replica, log, lifecycle, asked, finish: () => finish(read) };
 }
 
 function desired(isr: readonly number[]): DesiredPartition {
@@ -158,4 +160,34 @@ test('only an in-sync follower serves consumers, up to its high watermark (KIP-3
   replica.setDesired(desired([1, 2]));
   lifecycle.isOutOfTouch = true;
   assert.equal(await codeOf(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+});
+
+test('A10: a new leader serves the records below its stale high watermark, but does not report it as the end', async () => {
+  const { broker, localReplica: replica, asked, finish } = slowBroker();
+  const leader = { highWatermark: 2, leaderEpochStartOffset: 8, checkEpoch: () => ErrorCode.NONE };
+  replica.changeRole(leading(leader));
+  const reading = readPartition(broker, requested, limits);
+  finish();
+  assert.deepEqual(reportedEnds(await reading), { highWatermark: 8, lastStableOffset: 4 });
+  assert.equal(asked[0]?.maxOffset, 2);
+  const waiting = await readPartition(broker, { ...requested, fetchOffset: 2 }, limits);
+  assert.deepEqual([waiting.errorCode, waiting.sizeBytes, reportedEnds(waiting).highWatermark], [ErrorCode.NONE, 0, 8]);
+  leader.highWatermark = 9;
+  assert.equal(reportedEnds(await readPartition(broker, { ...requested, fetchOffset: 9 }, limits)).highWatermark, 9);
+});
+
+test('A10: a follower reports its own high watermark only after it has heard from a leader that knows it', () => {
+  const { localReplica: replica, log } = slowBroker();
+  const follower = { highWatermark: 2 };
+  replica.changeRole({ kind: 'follower', follower: follower as PartitionFollower });
+  const pendingEnd = (): number | undefined => replica.bounds.pendingEndsFor(false)?.highWatermark;
+  assert.equal(pendingEnd(), 10, 'after a restart');
+  replica.onLeaderEnd(10);
+  assert.equal(pendingEnd(), undefined, 'ordinary lag');
+  log.leaderEpochs = [{ epoch: 4, startOffset: 0 }];
+  assert.equal(pendingEnd(), 10, 'after an election');
+  log.leaderEpochs.push({ epoch: 5, startOffset: 8 });
+  assert.equal(pendingEnd(), 8, 'the new leader has appended records');
+  follower.highWatermark = 8;
+  assert.equal(pendingEnd(), undefined);
 });

@@ -162,6 +162,7 @@ export class ShareBroker {
     const log = this.#log;
     const leader = {
       leaderEpoch,
+      leaderEpochStartOffset: 0,
       isHighWatermarkReady: true,
       checkEpoch: () => 0,
       get highWatermark() {
