@@ -8,6 +8,7 @@ import { formatBytes, parseInteger } from '../input/quantities.ts';
 import { renderFacts } from '../output/table.ts';
 import { consoleKeys, loadServerConfig, type ServerArgs } from '../server-config.ts';
 import { explainStart } from '../server/explain-failure.ts';
+import { expectMounted } from '../server/known-volumes.ts';
 import { expectOwner } from '../server/offline-command.ts';
 import { pointDataOf, pointFactsOf, withPoint, type PointArgs } from './backup-source.ts';
 import { byteProgress } from './byte-progress.ts';
@@ -27,6 +28,7 @@ export async function restoreNode(args: NodeRestoreArgs, context: Context): Prom
     ?.split(',')
     .map((id) => parseInteger(id.trim(), '--broker-ids', { min: 0, max: int32Max }));
   const { config } = await loadServerConfig(args, context, { ignoredKeys: consoleKeys });
+  expectMounted(config, context.env);
   for (const directory of [...config.logDirs, config.metadataLogDir]) expectOwner(directory);
   const [platform, prepareRestore] = [await fromBroker('systemPlatform'), await fromBroker('prepareRestore')];
   const options = { brokerIds: brokerIds ?? null, keepsTier: !args['without-tier'], skipsDamaged: args['skip-damaged'] };

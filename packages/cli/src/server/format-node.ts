@@ -16,6 +16,7 @@ import { firstVoters, type FirstVoter, type VoterArgs } from '../format-voters.t
 import { parseProperties } from '../input/properties.ts';
 import { consoleKeys, loadServerConfig, type ServerArgs } from '../server-config.ts';
 import { expectNoKafkaData } from './kafka-data.ts';
+import { expectMounted } from './known-volumes.ts';
 
 export interface FormatArgs extends ServerArgs, VoterArgs {
   readonly 'cluster-id': string | undefined;
@@ -40,6 +41,7 @@ export async function formatNode(args: FormatArgs, context: Context): Promise<Fo
   const options = { skipsSecurityChecks: true, ignoredKeys: consoleKeys };
   const { config } = await loadServerConfig(args, context, options);
   expectNoKafkaData(config);
+  expectMounted(config, context.env);
   if (given !== undefined) {
     // Validate the id with the same rules as the `cluster.id` config.
     await loadServerConfig({ ...args, set: [...(args.set ?? []), `cluster.id=${given}`] }, context, options);

@@ -10,6 +10,7 @@ import { allocatorWarnings } from '../heap/allocator-warning.ts';
 import { tuneHeap } from '../heap/tune-heap.ts';
 import type { GoodConfig } from '../server-config.ts';
 import { explainFatal, explainHungDisks, explainStart, explainUncleanStop, idTaken } from './explain-failure.ts';
+import { expectMounted, recordVolumes } from './known-volumes.ts';
 
 export interface RunOptions {
   /** Stops the broker, even while it is starting. */
@@ -27,6 +28,7 @@ const maxExitStallMs = 1_000;
 
 export async function runBroker({ config, warnings }: GoodConfig, options: RunOptions): Promise<void> {
   const { signal } = options;
+  expectMounted(config, process.env);
   await tuneHeap();
   const crashLoop = new CrashLoop(config.logDirs[0] ?? config.metadataLogDir, () => performance.now());
   crashLoop.expectBelowLimit();
@@ -49,6 +51,7 @@ export async function runBroker({ config, warnings }: GoodConfig, options: RunOp
   });
   if (broker === null) return;
   crashLoop.onStarted();
+  recordVolumes(config, process.env);
   process.once('exit', () => {
     if (broker.diskStallMs >= maxExitStallMs) killSelf();
   });
