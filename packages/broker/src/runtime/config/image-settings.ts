@@ -23,6 +23,11 @@ const bitnamiDirectory = '/bitnami/kafka/data';
 const kafkaDirectories = ['/var/lib/kafka/data', bitnamiDirectory, '/tmp/kafka-logs', '/tmp/kraft-combined-logs'];
 /** The wurstmeister and Debezium images keep their data under /kafka. Only a file with ZooKeeper is taken for one of theirs. */
 const zooKeeperEraDirectory = '/kafka/data';
+/**
+ * The images that use these directories run as root or as user 1001, and keep their data on a volume that user 1000 may be
+ * unable to write to. The start must then fail, because any other directory would lose records that Kafka would have kept.
+ */
+const alwaysUsedDirectories = [bitnamiDirectory, zooKeeperEraDirectory];
 /** A mount at one of these is not meant for a broker's data. */
 const generalMounts: ReadonlySet<string> = new Set(['/', '/dev', '/dev/shm', '/run', '/tmp', '/var', '/var/lib']);
 /** Matches the mountinfo line of the image's directory if its volume has a generated name. */
@@ -69,8 +74,9 @@ function chooseDirectory(settings: Settings, files: ContainerFiles): void {
   const isUsable = (dir: string): boolean => {
     const volume = volumeOf(dir);
     if (volume === undefined) return false;
-    // A file for Apache's image may mount an unwritable directory that Kafka never uses. Bitnami's image always uses its volume.
-    if (dir === bitnamiDirectory || files.isWritable(volume) || files.list(dir).length > 0) return true;
+    if (alwaysUsedDirectories.includes(dir) || files.list(dir).length > 0) return true;
+    // A file for Apache's image may mount an unwritable directory that Kafka never uses.
+    if (files.isWritable(volume) || files.isWritable(dir)) return true;
     settings.warn(
       `the volume at ${volume} is not used, because this user cannot write to it; change its owner to keep data there`,
     );

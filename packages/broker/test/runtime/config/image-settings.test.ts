@@ -56,6 +56,11 @@ const directories: readonly (readonly [string, Container, string, RegExp?])[] = 
   ],
   ['an unwritable log.dirs', { env: { KAFKA_LOG_DIRS: '/d' }, mounts: { '/d': 'ext4' }, isWritable: false }, '/d'],
   ["a directory of Bitnami's user", { mounts: { '/bitnami/kafka': 'ext4' }, isWritable: false }, '/bitnami/kafka/data'],
+  [
+    "a directory of root's, which the wurstmeister image would use",
+    { env: { KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181' }, mounts: { '/kafka': 'ext4' }, isWritable: false },
+    '/kafka/data',
+  ],
   ["a directory in the host's tmpfs", { mounts: { '/var/lib/kafka/data': 'tmpfs' } }, '/var/lib/kafka/data'],
   ["a pod's scratch volume at /tmp", { mounts: { '/tmp': 'ext4' } }, '/var/lib/jackdaw'],
   [
@@ -77,17 +82,23 @@ for (const [situation, container, expected, warning = /^$/] of directories) {
   });
 }
 
-function volumeWarning(names: Record<string, string[]>, isWritable: boolean, imageVolume = 'a'.repeat(64)): string {
+function volumeWarning(
+  names: Record<string, string[]>,
+  isWritable: boolean,
+  imageVolume = 'a'.repeat(64),
+  mounted = '/kafka',
+): string {
   const env = { ...image, KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181' };
   const { settings } = givenSettings({ env });
-  const mountInfo = () => `1 0 8:1 /volumes/${imageVolume}/_data /var/lib/jackdaw rw\n2 0 8:1 /host /kafka rw\n`;
+  const mountInfo = () => `1 0 8:1 /volumes/${imageVolume}/_data /var/lib/jackdaw rw\n2 0 8:1 /host ${mounted} rw\n`;
   applyImageSettings(settings, env, { mountInfo, list: (dir) => names[dir] ?? [], isWritable: () => isWritable });
   return settings.values.get('jackdaw.volume.warning') ?? '';
 }
 
 test('an unused volume is reported as data loss, unless the data is on a named volume', () => {
   const earlierData = { '/var/lib/jackdaw': ['meta.properties'] };
-  assert.match(volumeWarning({}, false), /^records will be lost.*JACKDAW_LOG_DIRS=\/kafka\/data .*`user: root`/);
+  const unwritable = volumeWarning({}, false, undefined, '/var/lib/kafka/data');
+  assert.match(unwritable, /^records will be lost.*JACKDAW_LOG_DIRS=\/var\/lib\/kafka\/data .*`user: root`/);
   assert.match(volumeWarning(earlierData, true), /^records will be lost.*JACKDAW_LOG_DIRS=\/kafka\/data .*environment\. /);
   assert.equal(volumeWarning(earlierData, true, 'named'), '');
   assert.equal(volumeWarning({}, true), '');
