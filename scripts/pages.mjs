@@ -7,6 +7,7 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { brotliCompress, constants, gzip } from 'node:zlib';
+import { fromSources } from './from-sources.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const from = join(root, 'packages/console/pages');
@@ -45,6 +46,7 @@ const { outputFiles, metafile } = await build({
   entryPoints: { app: join(from, 'main.tsx'), style: join(from, 'styles/app.css') },
   outdir: to,
   write: false,
+  alias: fromSources.alias,
   bundle: true,
   splitting: true,
   // The hash keeps a page that was opened before an upgrade from loading another version's code.

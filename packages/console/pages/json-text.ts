@@ -1,7 +1,8 @@
 /**
- * Reads and formats JSON token by token. The result of `JSON.parse` would not show what is stored: it rounds long numbers, turns
+ * Reads JSON token by token. The result of `JSON.parse` would not show what is stored: it rounds long numbers, turns
  * 19.90 into 19.9 and moves numeric keys to the front.
  */
+import { jsonTokensOf } from '@jackdaw/base/json-text';
 
 /** A number as it was written. */
 export interface NumberText {
@@ -11,41 +12,14 @@ export interface NumberText {
 /** Objects are maps, which keep their order and can have the key `__proto__`. */
 export type Json = string | boolean | null | NumberText | readonly Json[] | ReadonlyMap<string, Json>;
 
-const jsonToken = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|\S/g;
-
 /** Returns undefined if the text is not JSON, or is nested too deeply to show. */
 export function parseJsonTree(text: string): Json | undefined {
   try {
-    const tokens = tokensOf(text).filter((token) => token !== ',' && token !== ':');
+    const tokens = jsonTokensOf(text).filter((token) => token !== ',' && token !== ':');
     return readValue(tokens.reverse());
   } catch {
     return undefined;
   }
-}
-
-/** Pretty-prints JSON by changing only its whitespace. Any other text is returned unchanged. */
-export function indentedJson(text: string): string {
-  let level = 0;
-  const indent = (token: string, previous: string | undefined): string => {
-    const isFirst = previous === '{' || previous === '[';
-    const isClosing = token === '}' || token === ']';
-    level += Number(isFirst) - Number(isClosing);
-    if (previous === ',' || isFirst !== isClosing) return `\n${'  '.repeat(level)}`;
-    return previous === ':' ? ' ' : '';
-  };
-  try {
-    return tokensOf(text)
-      .map((token, i, tokens) => indent(token, tokens[i - 1]) + token)
-      .join('');
-  } catch {
-    return text;
-  }
-}
-
-/** Throws if the text is not JSON. */
-function tokensOf(text: string): string[] {
-  JSON.parse(text);
-  return text.match(jsonToken) ?? [];
 }
 
 /** Parses the next JSON value and removes its tokens from `stack`, which holds the tokens in reverse order. */

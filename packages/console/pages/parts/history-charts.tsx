@@ -8,6 +8,7 @@ import { Chart, type ChartProps } from './chart.tsx';
 import { Select } from './fields.tsx';
 import { seconds } from './lag.tsx';
 import { decimalSteps, timeSteps } from './line-chart.ts';
+import { brokersText } from './telemetry.tsx';
 import { Problem } from './texts.tsx';
 
 type Subject = 'topics' | 'groups' | 'brokers';
@@ -89,10 +90,6 @@ export function HistoryCharts({ subject, name }: { subject: Subject; name: strin
       </div>
     </section>
   );
-}
-
-function brokersText(ids: readonly number[]): string {
-  return `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`;
 }
 
 const noPoints: readonly ChartPoint[] = [];

@@ -1,12 +1,12 @@
 // The page for one subject: its versions, diffs between them, and a form that checks a new version's compatibility before
 // registering it.
 import { useState } from 'preact/hooks';
+import { indentedJson } from '@jackdaw/base/json-text';
 import type { NewSchema, SchemaCheck, SubjectDetail } from '../../src/contract.ts';
 import { plural, visible } from '../format.ts';
 import { useAction } from '../parts/dialog.tsx';
 import { Select } from '../parts/fields.tsx';
 import { Badge, Copy, Name, Problem } from '../parts/texts.tsx';
-import { indentedJson } from '../json-text.ts';
 import { foldUnchanged, lineDiff } from '../schemas/line-diff.ts';
 import { call } from '../state/api.ts';
 import { useApi } from '../state/query.ts';

@@ -1,11 +1,11 @@
 /**
  * `jackdaw schema get`: prints a schema, selected by subject or by schema id.
  */
+import { indentedJson } from '@jackdaw/base/json-text';
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { integer } from '../../input/options.ts';
 import { escapeControlsInLines } from '../../output/table.ts';
-import { indentedJson } from '../../schema/indented-json.ts';
 import { registryOf, registryOption, type RegistryClient } from '../../schema/registry-client.ts';
 import { pathOf, type DescribedSchema } from '../../schema/schema-version.ts';
 
