@@ -108,7 +108,8 @@ function distinct(rows: readonly PartitionOffset[]): PartitionOffset[] {
 function invalidLine({ number, text }: Line, columns: string): UsageError {
   return new UsageError(
     `--from-file: line ${number} is not ${columns}: ${text.slice(0, 80)}`,
-    'write whole numbers without thousands separators or exponents, and start a comment with #',
+    'use only these columns, in this order, with a valid topic name and whole numbers without thousands separators or ' +
+      'exponents; start any other line with #',
   );
 }
 

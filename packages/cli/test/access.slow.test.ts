@@ -99,6 +99,10 @@ test('passwords are read from a file, standard input or, with a warning, the com
   const changed = await run('user password alice --password-file - --mechanism SCRAM-SHA-512', 'second');
   assert.match(changed.stderr, /the old password is still valid for SCRAM-SHA-256/);
   assert.match((await run('user password alice --password-file -', 'a\nb\n')).stderr, /more than one line/);
+  assert.match(
+    (await run('user password bob --password-file -', 'a \r\n\r\n')).stderr,
+    /spaces around the password are part of it/,
+  );
   assert.match((await run('user password alice --password-file -', '')).stderr, /the password is empty/);
   await expectOutputs([
     ['user delete alice', 0, /1 ACL\(s\) still refer to User:alice/],

@@ -111,6 +111,14 @@ test('produce warns once about carriage returns and once about empty lines, and 
   assert.equal((await run(['consume', topic, '--from-beginning', '--exit'])).stdout, 'a\nb\nc\rd\ne\rf\n\n\n');
 });
 
+test('produce keeps a byte-order mark in plain lines and warns about it, but drops it with a format', { skip }, async () => {
+  const topic = await makeTopic('marked', 1);
+  const { stderr } = await run(['produce', topic], '\ufeffa\n \n');
+  assert.match(stderr, /^warning: line 1 starts with a byte-order mark.*\nwarning: line 2 has only whitespace/);
+  assert.doesNotMatch((await run(['produce', topic, '-f', '%v'], '\ufeffb\n')).stderr, /warning/);
+  assert.equal((await run(['consume', topic, '--from-beginning', '--exit'])).stdout, '\ufeffa\n \nb\n');
+});
+
 test('missing topics, partitions and offsets are reported without waiting', { skip }, async () => {
   const topic = await makeTopic('there', 2);
   const missing = `${topic}-nope`;

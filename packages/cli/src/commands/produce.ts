@@ -174,6 +174,10 @@ const lineWarnings = [
     applies: (line: Buffer): boolean => line.length === 0,
     text: "is empty, and every such line becomes a record; to skip them, pipe the input through grep '[^[:space:]]'",
   },
+  {
+    applies: (line: Buffer): boolean => line.length > 0 && skipJsonSpace(line, 0) === line.length,
+    text: "has only whitespace, and is not skipped; to skip such lines, pipe the input through grep '[^[:space:]]'",
+  },
 ];
 
 async function* records(context: Context, source: Source): AsyncGenerator<InputRecord, void> {

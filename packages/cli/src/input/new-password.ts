@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline/promises';
 import { buffer } from 'node:stream/consumers';
 import { Writable } from 'node:stream';
 import type { Argv } from 'yargs';
+import { withoutLastLineBreaks } from '@jackdaw/client/security';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes, UsageError } from '../failure.ts';
 import { text } from './options.ts';
@@ -36,8 +37,9 @@ export async function newPassword(context: Context, args: PasswordArgs, user: st
 /** Reads the password from a file or standard input, without the trailing newline. */
 async function readPassword(context: Context, file: string): Promise<string> {
   const content = validText(await (file === '-' ? buffer(context.stdin) : readFile(file)), '--password-file');
-  const password = content.replace(/\r?\n$/, '');
+  const password = withoutLastLineBreaks(content);
   if (/[\r\n]/.test(password)) throw new UsageError('--password-file: the file has more than one line');
+  if (password !== password.trim()) context.out.warn('--password-file: the spaces around the password are part of it');
   return password;
 }
 

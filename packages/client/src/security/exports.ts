@@ -58,6 +58,6 @@ export {
   type SecurityEntries,
 } from './secured-cluster.ts';
 export { ClientSecurityError, TrackedSettings } from './settings.ts';
-export { decodeText, encodingProblem, readTextFile, secretIn, withoutComments } from './text-file.ts';
+export { decodeText, encodingProblem, readTextFile, secretIn, withoutComments, withoutLastLineBreaks } from './text-file.ts';
 export { providerTlsOptions, withFallbackTrust } from './tls-options.ts';
 export { trustOptions } from './trust.ts';

@@ -30,9 +30,15 @@ export function withoutComments(text: string): string {
   return text.replace(stringOrComment, (match, string?: string) => string ?? match.replaceAll(/./g, ''));
 }
 
-/** Returns the secret in a file's text, without the trailing newline that editors add. Throws if it has an invalid byte. */
+/** Returns the secret in a file's text, without the newline and blank lines after it. Throws if it has an invalid byte. */
 export function secretIn(text: string): string {
   const problem = encodingProblem(text);
   if (problem !== null) throw new RangeError(problem);
-  return text.replace(/\r?\n$/, '');
+  return withoutLastLineBreaks(text);
+}
+
+/** Spaces at the end of the last line are kept, because a password may end in one. */
+export function withoutLastLineBreaks(text: string): string {
+  const end = text.trimEnd().length;
+  return text.slice(0, end) + text.slice(end).replace(/[\r\n][^]*/, '');
 }

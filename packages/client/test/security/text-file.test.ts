@@ -5,9 +5,10 @@ import { ConfigProviders, decodeText, parseJaasFile, secretIn } from '../../src/
 
 const latin1 = (text: string): string => decodeText(Buffer.from(text, 'latin1'));
 
-test('a secret has neither the byte-order mark nor the last line break of its file', () => {
+test('a secret has neither the byte-order mark nor the last line breaks of its file', () => {
   for (const encoding of ['utf8', 'utf16le'] as const)
     assert.equal(secretIn(decodeText(Buffer.from('\ufeffsésame\r\n', encoding))), 'sésame');
+  for (const end of ['', '\r', '\n\n', '\r\n  \r\n']) assert.equal(secretIn(`a\nb ${end}`), 'a\nb ');
   assert.throws(() => secretIn(latin1('sésame')), { message: 'line 1 is not valid UTF-8; save the file as UTF-8' });
   assert.throws(() => secretIn(decodeText(Buffer.from('sesame', 'utf16le'))), /line 1 has a NUL byte/);
 });
