@@ -1,4 +1,4 @@
-/** Turns the damage that nodes have found on their disks in the last hour into warnings. */
+/** Turns the damage that nodes have found on their disks in the last hour, or that keeps a replica offline, into findings. */
 import { abridged } from '@jackdaw/base';
 import { utcTime, type HealthFinding } from './finding.ts';
 import type { NodeReport } from './survey.ts';
@@ -6,6 +6,7 @@ import type { NodeReport } from './survey.ts';
 const outcomeTexts: ReadonlyMap<string, string> = new Map([
   ['repaired', 'it was repaired, and no records were lost there'],
   ['lost', 'this broker has lost records, which are gone unless another replica has them'],
+  ['offline', 'it is offline on this broker until an operator steps in'],
 ]);
 /** A newer release may report other outcomes. */
 const unknownOutcomeText = 'it is unknown whether records were lost';
@@ -16,10 +17,10 @@ export function damageFindings(reports: readonly NodeReport[]): HealthFinding[] 
       const found = `broker ${nodeId} found damaged data in ${listOf(names, count)} at ${utcTime(foundMs)}`;
       return {
         kind: 'damaged_data',
-        impact: 'warning',
+        impact: outcome === 'offline' ? 'degraded' : 'warning',
         nodeId,
         problem: `${found}; ${outcomeTexts.get(outcome) ?? unknownOutcomeText}`,
-        remedy: `read the log of broker ${nodeId} for the details, and check its disk`,
+        remedy: `read the log of broker ${nodeId} for the details, and ${outcome === 'offline' ? 'follow its instructions' : 'check its disk'}`,
       };
     }),
   );

@@ -93,6 +93,13 @@ const withoutCheckpoint = {
 
 type CheckpointName = keyof typeof withoutCheckpoint;
 
+/** A closed log that must not be served, because it lacks records that the journal had (B21). */
+export interface WithheldLog {
+  readonly log: PartitionLog;
+  /** The reason, and what the operator can do. */
+  readonly error: StorageError;
+}
+
 export class LogDirectory {
   readonly path: string;
   readonly directoryId: string;
@@ -124,6 +131,8 @@ export class LogDirectory {
   readonly logs = new Map<string, PartitionLog>();
   /** The copies (Kafka's future logs) of logs that are moving here from other directories, keyed by log name. */
   readonly copies = new Map<string, PartitionLog>();
+  /** Keyed by log name. These logs are not in `logs`, but they keep their recovery points and log start offsets. */
+  readonly withheld = new Map<string, WithheldLog>();
   /** The number of logs that are being created in this directory. */
   pendingCreations = 0;
   readonly #options: LogDirectoryOptions;
@@ -206,7 +215,7 @@ export class LogDirectory {
       this.#options.onDamagedFile?.({ path, problem, consequence: withoutCheckpoint[name] });
     });
     const topicIdOf = (logName: string): string | undefined => {
-      const log = this.logs.get(logName) ?? this.copies.get(logName);
+      const log = this.logs.get(logName) ?? this.copies.get(logName) ?? this.withheld.get(logName)?.log;
       // Omit the topic id while the log start offset may belong to an earlier topic with this name. With the id, the next startup
       // would trust that offset.
       return name === logStartOffsetFile && log?.hasUnconfirmedStart === true ? undefined : log?.topicId;
@@ -331,6 +340,7 @@ export class LogDirectory {
   *#all(): Generator<PartitionLog, void> {
     yield* this.logs.values();
     yield* this.copies.values();
+    for (const { log } of this.withheld.values()) yield log;
   }
 
   /**
@@ -443,9 +453,10 @@ export class LogDirectory {
     for (const log of [...logs]) {
       if (slices.isOver) await new Promise<void>(slices.next);
       // Skip logs that were deleted or moved while this task yielded.
-      if (this.logs.get(log.name) !== log && this.copies.get(log.name) !== log) continue;
+      const { name } = log;
+      if (this.logs.get(name) !== log && this.copies.get(name) !== log && this.withheld.get(name)?.log !== log) continue;
       const offset = offsetOf(log);
-      if (offset !== null) offsets.set(log.name, offset);
+      if (offset !== null) offsets.set(name, offset);
     }
     return offsets;
   }
@@ -551,6 +562,7 @@ export class LogDirectory {
    * would make recovery skip or hide the new log's records (B2). If this rejects with StorageError, the log must not be used.
    */
   async forget(name: string): Promise<void> {
+    this.withheld.delete(name);
     await this.#recoveryPointWriter.forget(name);
     await this.#logStartWriter.forget(name);
     await this.#highWatermarkWriter.forget(name);

@@ -5,19 +5,22 @@
  * latest, which means that it was truncated before the crash. Stale frames are therefore harmless.
  *
  * The journal is deleted afterwards. Batches that cannot be appended because their log is corrupt or unreadable are first saved
- * in that log's directory (`files/salvage-files.ts`).
+ * in that log's directory (`files/salvage-files.ts`). So is the log's whole part of the journal, if `journal-audit.ts` finds that
+ * a batch is unaccounted for.
  */
 import { sometimes, type Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch, endOfBatch, isValidCrc } from '@jackdaw/protocol';
 import { join } from 'node:path';
 import type { Fs } from '../disk/fs.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
-import { journalSalvageFile } from '../files/file-names.ts';
+import { journalSalvageFile, unrestoredBatchesFile } from '../files/file-names.ts';
+import { BatchKeeper } from '../files/kept-batches.ts';
 import { saveJournalBatches } from '../files/salvage-files.ts';
 import type { JournalEntry } from '../journal/journal-frames.ts';
 import { visitAll } from '../parallel.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import { appendReplicated } from '../partition/replicated-append.ts';
+import { auditReplay } from './journal-audit.ts';
 import type { LogDirectory } from './log-directory.ts';
 
 export interface RestoreOptions {
@@ -40,8 +43,14 @@ interface Unapplied {
   readonly from: Offset;
 }
 
-/** Appends the journaled batches that the logs are missing, then flushes the logs. Rejects with StorageError. */
-export async function restoreLogs(logDirectory: LogDirectory, { fs, onDamage, onDamagedFile }: RestoreOptions): Promise<void> {
+/**
+ * Appends the journaled batches that the logs are missing, then flushes the logs. Returns the logs that still lack journaled
+ * records, which must not be served. Rejects with StorageError.
+ */
+export async function restoreLogs(
+  logDirectory: LogDirectory,
+  { fs, onDamage, onDamagedFile }: RestoreOptions,
+): Promise<PartitionLog[]> {
   const { path, logs, journaled } = logDirectory;
   // If a partition's directory no longer exists, the partition was deleted or has moved, and its entries are not needed.
   const unapplied = new Map([...replay(logDirectory)].filter(([name]) => fs.stat(join(path, name)) !== null));
@@ -68,6 +77,25 @@ export async function restoreLogs(logDirectory: LogDirectory, { fs, onDamage, on
     await log.current.commits.settled();
     await log.flush();
   });
+  const incomplete = await auditReplay(journaled, restored, unapplied);
+  for (const [log, offset] of incomplete) {
+    onDamage?.();
+    await keepEntries(fs, logDirectory, log);
+    onDamagedFile?.({
+      path: log.directory,
+      problem: `recovery has not restored offset ${offset} from the journal`,
+      consequence: `the journal's records are kept in ${unrestoredBatchesFile}, and the partition is offline on this broker`,
+    });
+  }
+  return [...incomplete.keys()];
+}
+
+async function keepEntries(fs: Fs, { journaled }: LogDirectory, log: PartitionLog): Promise<void> {
+  const keeper = new BatchKeeper(fs, join(log.directory, unrestoredBatchesFile));
+  for (const { name, topicId, batches } of journaled.entries()) {
+    if (name === log.name && topicId === log.topicId) keeper.add(batches);
+  }
+  await keeper.finish();
 }
 
 function replay({ logs, journaled }: LogDirectory): Map<string, Unapplied> {
@@ -89,8 +117,7 @@ function replay({ logs, journaled }: LogDirectory): Map<string, Unapplied> {
 /** Returns false if the entry does not continue the log. */
 function apply(log: PartitionLog, entry: JournalEntry): boolean {
   const isContiguous = entry.from <= log.logEndOffset && !followsUnconfirmedEpoch(log, entry);
-  if (isContiguous) appendMissing(log, entry.batches);
-  return isContiguous;
+  return isContiguous && appendMissing(log, entry.batches);
 }
 
 async function saveUnapplied(
@@ -134,15 +161,20 @@ function followsUnconfirmedEpoch(log: PartitionLog, { batches, to }: JournalEntr
   return false;
 }
 
-function appendMissing(log: PartitionLog, batches: Uint8Array): void {
+/** Returns false if a missing batch is corrupt. The batches after it are not appended, because they would leave a gap. */
+function appendMissing(log: PartitionLog, batches: Uint8Array): boolean {
   for (let start = 0; start < batches.length; start = endOfBatch(batches, start)) {
     // Where the journal and the segments both have an offset, the segments win. After a truncation, a log syncs its segments
     // before it uses the journal again, so only the journal's copy can be stale.
     const isPresent = batchBaseOffset(batches, start) < log.logEndOffset && log.logEndOffset > log.logStartOffset;
     const isOutdated = batchLeaderEpoch(batches, start) < (log.latestEpoch() ?? -1);
     const isDeleted = batchLastOffset(batches, start) < log.logStartOffset;
-    if (isPresent || isOutdated || isDeleted || !isValidCrc(batches, start)) continue;
+    if (isPresent || isDeleted) continue;
+    // The truncation that removed this batch has removed the rest of the entry too.
+    if (isOutdated) return true;
+    if (!isValidCrc(batches, start)) return false;
     sometimes('log: records restored from the journal');
     appendReplicated(log, batches.subarray(start, endOfBatch(batches, start)));
   }
+  return true;
 }

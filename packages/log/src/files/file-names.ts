@@ -42,6 +42,8 @@ export const journalSalvageFile = `journal${salvageSuffix}`;
 export const salvageLossesFile = `lost${salvageSuffix}`;
 /** Jackdaw-specific: holds intact batches that a repair could not put into the log. Only an operator removes it. */
 export const discardedBatchesFile = 'discarded-batches';
+/** Jackdaw-specific: holds a log's part of the journal if recovery failed to restore it. The partition is offline meanwhile. */
+export const unrestoredBatchesFile = 'unrestored-batches';
 export const leaderEpochFile = 'leader-epoch-checkpoint';
 export const recoveryPointFile = 'recovery-point-offset-checkpoint';
 export const logStartOffsetFile = 'log-start-offset-checkpoint';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { LogDirectory } from '../directories/log-directory.ts';
 import { restoreLogs } from '../directories/restore-logs.ts';
 import { StorageError } from '../disk/fs.ts';
-import { logSuffix, parsePartitionDirectory, partitionDirectoryName } from '../files/file-names.ts';
+import { logSuffix, parsePartitionDirectory, partitionDirectoryName, unrestoredBatchesFile } from '../files/file-names.ts';
 import { loadTopicId } from '../files/partition-metadata.ts';
 import { markRecreated } from '../files/recreated-marker.ts';
 import { saveSyncedOffset } from '../files/salvage-files.ts';
@@ -23,6 +23,8 @@ export class FoundLogs {
   readonly #options: LogManagerOptions & { readonly loop: EventLoop };
   readonly #parts: ManagerParts;
   readonly #maxConcurrency: number;
+  /** The paths of the logs that have an `unrestored-batches` file. */
+  readonly #incomplete = new Set<string>();
 
   constructor(options: LogManagerOptions & { readonly loop: EventLoop }, parts: ManagerParts) {
     this.#options = options;
@@ -79,7 +81,9 @@ export class FoundLogs {
     const fs = new LoadingFs(this.#options.fs, path);
     try {
       const topicId = loadTopicId(fs, path, this.#options.onDamagedFile) ?? '';
-      if (!fs.list(path).some((file) => file.includes(logSuffix))) markRecreated(fs, path);
+      const files = fs.list(path);
+      if (!files.some((file) => file.includes(logSuffix))) markRecreated(fs, path);
+      if (files.includes(unrestoredBatchesFile)) this.#incomplete.add(path);
       const config = this.#options.configOf(topicName);
       return await this.#parts.opener.open(directory, { name, topicId, config, isNew: false, path }, { fs });
     } finally {
@@ -117,7 +121,7 @@ export class FoundLogs {
     try {
       if (directory.hasLostState) this.#options.onDamage?.();
       if (directory.damagedCheckpoints.size > 0) await directory.resetDamagedCheckpoints();
-      await restoreLogs(directory, this.#options);
+      for (const log of await restoreLogs(directory, this.#options)) this.#incomplete.add(log.directory);
       this.#checkLogEnds(directory);
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
@@ -164,10 +168,25 @@ export class FoundLogs {
       if (log.needsSync && (log.durableOffset < log.logEndOffset || log.recovery.rewrittenBytes > 0)) await log.syncOnce();
     });
     try {
+      for (const log of [...directory.logs.values()]) if (this.#incomplete.has(log.directory)) await this.#withhold(directory, log);
       if (!directory.isOffline) directory.finishRecovery();
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
       directory.goOffline(error);
     }
+  }
+
+  /** Closes a log that lacks journaled records, and keeps it from being served or replaced by an empty one (B21). */
+  async #withhold(directory: LogDirectory, log: PartitionLog): Promise<void> {
+    await log.close();
+    const path = join(log.directory, unrestoredBatchesFile);
+    const message =
+      `${log.name} is offline on this broker, because its log lacks acknowledged records that are kept in ${path}. Stop the ` +
+      `broker. If another replica is in sync, move ${log.directory} out of the log directory, and the broker will copy that ` +
+      'replica. Otherwise move only that file, and the broker will serve the partition without the missing records';
+    const error = new StorageError('offline', path, message);
+    directory.remove(log);
+    directory.withheld.set(log.name, { log, error });
+    this.unreadable.push({ directory: log.directory, error });
   }
 }

@@ -45,6 +45,10 @@ export class NewLogs {
    */
   async getOrCreate(key: PartitionKey, config: LogConfig): Promise<PartitionLog> {
     const name = partitionDirectoryName(key.topicName, key.partition);
+    for (const directory of this.#directories) {
+      const withheld = directory.withheld.get(name);
+      if (withheld?.log.topicId === key.topicId) throw withheld.error;
+    }
     const existing = this.#find(name, key.topicId) ?? (await this.#creating.get(name));
     if (existing !== undefined) {
       if (existing.topicId !== key.topicId) sometimes('log: directory of another topic id found');

@@ -75,6 +75,12 @@ export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): 
     );
   for (const { directory, error } of manager.unreadable)
     options.log.error(error, 'a partition could not be opened', { directory });
+  for (const { withheld } of manager.directories) {
+    for (const name of withheld.keys()) {
+      const partition = parsePartitionDirectory(name);
+      if (partition !== null) options.damage?.onOfflineLog(partition, () => withheld.has(name));
+    }
+  }
   for (const directory of manager.missing) {
     options.log.warn({ directory }, 'a partition is missing from the disk: this broker must catch up before it can lead');
     options.damage?.onDamagedFile(directory, partitionOf(directory, config), 'lost');

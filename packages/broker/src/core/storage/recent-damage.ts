@@ -3,7 +3,8 @@
  * restart forgets it.
  *
  * The outcome for a partition can change. A corrupt batch is a loss only if no other replica has it, and a replica that has lost
- * records is repaired once it has fetched them again.
+ * records is repaired once it has fetched them again. A replica that recovery has kept offline is reported for as long as that
+ * lasts.
  */
 import type { Clock } from '@jackdaw/base';
 import type { DamageOutcome } from '@jackdaw/log';
@@ -11,7 +12,7 @@ import type { PartitionName } from '../replica/replica-events.ts';
 
 /** The damaged partitions and files that have the same outcome. */
 export interface DamageSummary {
-  readonly outcome: DamageOutcome;
+  readonly outcome: DamageOutcome | 'offline';
   /** The wall-clock time of the latest damage. */
   readonly foundMs: number;
   readonly count: number;
@@ -39,6 +40,12 @@ interface Damage {
   replica: 'undecided' | 'refetching' | 'leading';
 }
 
+interface OfflineLog {
+  readonly partition: PartitionName;
+  readonly foundMs: number;
+  readonly isOffline: () => boolean;
+}
+
 const retentionMs = 3_600_000;
 const maxNames = 5;
 const worstFirst: readonly DamageOutcome[] = ['lost', 'unknown', 'repaired'];
@@ -47,6 +54,7 @@ export class RecentDamage {
   readonly #clock: Clock;
   /** Keyed by the name that the report shows, in the order of expiry. It has at most one entry per replica or other file. */
   readonly #damage = new Map<string, Damage>();
+  readonly #offline: OfflineLog[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -65,6 +73,12 @@ export class RecentDamage {
     if (damage.replica === 'leading' && damage.logOutcome === 'lost') damage.fileOutcome = 'lost';
     damage.logOutcome = outcome;
     damage.replica = 'undecided';
+  }
+
+  /** Recovery has withheld the log (B21). `isOffline` returns false once a new topic with the same name has replaced it. */
+  onOfflineLog(partition: PartitionName, isOffline: () => boolean): void {
+    this.#offline.push({ partition, foundMs: this.#clock.wallMs(), isOffline });
+    this.#damage.delete(nameOf(partition));
   }
 
   /** The log has been repaired without another replica's help. */
@@ -97,7 +111,7 @@ export class RecentDamage {
     const outcomeOf = ({ partition, replica, fileOutcome, logOutcome }: Damage): DamageOutcome =>
       partition !== null && replica === 'refetching' && isInSync(partition) ? 'repaired' : worseOf(fileOutcome, logOutcome);
     const newestFirst = [...this.#damage].reverse().map(([name, damage]) => ({ name, damage, outcome: outcomeOf(damage) }));
-    return worstFirst.flatMap((outcome) => {
+    const recent = worstFirst.flatMap((outcome) => {
       const found = newestFirst.filter((one) => one.outcome === outcome);
       const [newest] = found;
       if (newest === undefined) return [];
@@ -107,6 +121,16 @@ export class RecentDamage {
       }
       return [{ outcome, foundMs: Math.round(newest.damage.foundMs), count: found.length, names }];
     });
+    return [...this.#offlineSummary(mayName), ...recent];
+  }
+
+  #offlineSummary(mayName: SummaryQuery['mayName']): DamageSummary[] {
+    const offline = this.#offline.filter(({ isOffline }) => isOffline());
+    const newest = offline.at(-1);
+    if (newest === undefined) return [];
+    const named = offline.filter(({ partition }) => mayName(partition.topicName)).slice(0, maxNames);
+    const names = named.map(({ partition }) => nameOf(partition));
+    return [{ outcome: 'offline', foundMs: Math.round(newest.foundMs), count: offline.length, names }];
   }
 
   /** Returns the entry with this name, which is created if necessary, and starts its hour again. */
