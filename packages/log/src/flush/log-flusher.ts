@@ -32,7 +32,7 @@ export interface Flushable extends Journaled {
 /** The part of the flusher that a log uses. A log passes only itself or its copy. */
 export type SharedFlusher = Pick<
   LogFlusher<Flushable>,
-  'onAppended' | 'markDirty' | 'onTruncated' | 'replace' | 'forget' | 'waiting' | 'hasIndividualSyncs'
+  'onAppended' | 'markDirty' | 'beforeTruncation' | 'replace' | 'forget' | 'waiting' | 'hasIndividualSyncs'
 >;
 
 export interface LogFlusherOptions<Log extends Flushable> {
@@ -131,11 +131,9 @@ export class LogFlusher<Log extends Flushable> {
     });
   }
 
-  /** Records a log's truncation in the journal. */
-  onTruncated({ name, logEndOffset }: Log): void {
-    const { journal, defer } = this.#options;
-    journal?.recordTruncation(name, logEndOffset);
-    defer(() => void (this.#isBusy || journal?.writeControlEntries()));
+  /** Durably records in the journal that a log is about to lose its records from `offset` on. */
+  beforeTruncation(name: string, offset: Offset): void {
+    this.#options.journal?.recordTruncationNow(name, offset);
   }
 
   /** Forgets a log that was closed or deleted. */

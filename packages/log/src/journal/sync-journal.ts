@@ -98,6 +98,7 @@ export class SyncJournal<Log extends Journaled> {
   #current: JournalFile<Log>;
   #state: 'closed' | 'new' | 'preparing' | 'ready' = 'closed';
   #busy: Promise<unknown> | null = null;
+  #isLastFrameDurable = true;
   #pause = 0;
   #nextNumber = 1;
   /** True if the other file may be overwritten, because it is empty or a frame in the current file has released it. */
@@ -202,11 +203,35 @@ export class SyncJournal<Log extends Journaled> {
     return !log.isOffline;
   }
 
-  /** Queues a control entry stating that the log was truncated to `offset`. */
-  recordTruncation(name: string, offset: Offset): void {
-    if (!this.#lastNumbers.has(name)) return;
+  /**
+   * Durably invalidates the log's entries from `offset` on. Call this before the log is truncated, or else recovery may find
+   * entries that do not continue the log, and take that for damage. Blocks the event loop for a sync, unless the journal has no
+   * entries of this log. On a full disk, the control entry waits for the next frame. A failed sync calls `onFailure`.
+   */
+  recordTruncationNow(name: string, offset: Offset): void {
+    // The entries of a settled log still count until the control entry that says so is durable.
+    const hasEntries = this.#lastNumbers.has(name) || this.#pendingUpdates.has(name) || this.#syncingUpdates.has(name);
+    if (!hasEntries || this.#state !== 'ready') return;
     const { settled = null, truncatedTo = null } = this.#pendingUpdates.get(name) ?? {};
     this.#pendingUpdates.set(name, { settled, truncatedTo: Math.min(truncatedTo ?? offset, offset) });
+    this.#pause = 0;
+    // A round may be syncing its frame, which must be durable before another frame follows it.
+    if (this.#syncNow() && this.#write([]) !== null) this.#syncNow();
+  }
+
+  /** Makes the last frame durable, if it is not yet. Returns false if the disk has failed. */
+  #syncNow(): boolean {
+    if (this.#isLastFrameDurable) return true;
+    try {
+      this.#options.fs.dataSyncNow(this.#current.handle as FileHandle);
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      this.#options.onFailure(error);
+      return false;
+    }
+    this.#isLastFrameDurable = true;
+    this.#syncingUpdates.clear();
+    return true;
   }
 
   /**
@@ -312,7 +337,7 @@ export class SyncJournal<Log extends Journaled> {
   /** Writes a frame without syncing it. Returns the file, or null if there is no room or the write fails. */
   #write(tails: readonly EntryToWrite[]): JournalFile<Log> | null {
     const { fs, secret, expectRoom } = this.#options;
-    assert(this.#busy === null, 'a frame is written only after the previous one is durable');
+    assert(this.#isLastFrameDurable, 'a frame is written only after the previous one is durable');
     if (this.#pause > 0 && --this.#pause > 0) return null;
     const entries = [...[...this.#pendingUpdates].flatMap(entriesOf), ...tails];
     let sizeBytes = frameMarginBytes;
@@ -330,6 +355,7 @@ export class SyncJournal<Log extends Journaled> {
       const padding = zeroPage.subarray(end % zeroPage.length);
       const isPadded = end + padding.length <= file.sizeBytes;
       writeFully(fs, file.handle as FileHandle, isPadded ? [frame, padding] : [frame], file.endPosition);
+      this.#isLastFrameDurable = false;
       file.endPosition = end;
       file.usedBytes += Math.max(frame.length, entries.length * minEntryBytes);
       if (buggify('log: journal full early')) file.usedBytes += this.#maxFileBytes;
@@ -387,6 +413,7 @@ export class SyncJournal<Log extends Journaled> {
     const startedMs = clock.monotonicMs();
     try {
       await fs.dataSync(handle as FileHandle);
+      this.#isLastFrameDurable = true;
       onSynced?.(clock.monotonicMs() - startedMs);
       return this.#state === 'ready';
     } catch (error) {

@@ -1,8 +1,8 @@
 /**
  * Truncates a log's tail when a follower has diverged from its leader, or empties the log (KIP-101, UnifiedLog.truncateTo).
  *
- * A crash during truncation must leave a prefix of the log. So the checkpointed recovery point is lowered first, then the later
- * segments are deleted and the directory is synced, and only then is the last remaining segment shortened.
+ * A crash during truncation must leave a prefix of the log. So the checkpoints are lowered and the journal records the truncation
+ * first. Then the later segments are deleted and the directory is synced, and only then is the last remaining segment shortened.
  */
 
 import { sometimes, type BytePosition, type Clock, type Offset } from '@jackdaw/base';
@@ -11,6 +11,8 @@ import { readSmallFile } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import { offsetIndexSuffix, timeIndexSuffix } from '../files/file-names.ts';
 import type { DurableEnd } from '../flush/durable-end.ts';
+import type { SharedFlusher } from '../flush/log-flusher.ts';
+import type { LogStatus } from '../flush/log-status.ts';
 import type { RecoveryPoint } from '../flush/recovery-point.ts';
 import type { StartCheckpoint } from '../flush/start-checkpoint.ts';
 import type { LogConfig } from '../log-config.ts';
@@ -27,6 +29,8 @@ import type { LockstepCopy } from './lockstep-copy.ts';
 
 /** The parts of a log that a truncation modifies. */
 export interface TruncatedLog {
+  /** `<topic>-<partition>`. */
+  readonly name: string;
   readonly clock: Clock;
   readonly config: LogConfig;
   readonly segments: SegmentList;
@@ -36,6 +40,8 @@ export interface TruncatedLog {
   readonly durable: DurableEnd;
   readonly recoveryPoint: RecoveryPoint;
   readonly startCheckpoint: StartCheckpoint;
+  readonly status: LogStatus;
+  readonly flusher: Pick<SharedFlusher, 'beforeTruncation'>;
   readonly lowerHighWatermark: (limit: Offset) => void;
   readonly lowerCompactedOffset: (limit: Offset) => void;
   readonly copy: LockstepCopy | null;
@@ -66,6 +72,7 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
   log.lowerHighWatermark(offset);
   log.lowerCompactedOffset(offset);
   beginTruncation(log, offset);
+  invalidateJournal(log, offset);
   const removed = segments.removeFrom(last + 1);
   if (removed.length > 0) {
     sometimes('log: truncation over several segments');
@@ -93,6 +100,7 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   log.lowerCompactedOffset(0);
   segments.firstMarker.set(null);
   beginTruncation(log, recoveryPoint);
+  invalidateJournal(log, 0);
   deleteSegments(log, segments.removeFrom(0).toReversed());
   context.directory.syncNow();
   log.producers.resetAt(offset, snapshot);
@@ -115,6 +123,12 @@ function beginTruncation({ segments, durable, tail }: TruncatedLog, offset: Offs
   tail.truncateTo(offset);
 }
 
+/** Throws StorageError if the journal's disk fails, so that no file is changed afterwards (B9). */
+function invalidateJournal({ name, flusher, status }: TruncatedLog, offset: Offset): void {
+  flusher.beforeTruncation(name, offset);
+  status.expectOnline();
+}
+
 function finishTruncation(log: TruncatedLog, endOffset: Offset): void {
   const { segments } = log;
   segments.endOffset = endOffset;
@@ -134,7 +148,8 @@ function deleteSegments({ segments, producers, clock, config }: TruncatedLog, re
 }
 
 /** Truncates the (now last) segment and returns the log's new end. */
-function truncateSegment({ segments, config }: TruncatedLog, segment: Segment, offset: Offset): Offset {
+function truncateSegment(log: TruncatedLog, segment: Segment, offset: Offset): Offset {
+  const { segments, config } = log;
   const known = segment.isActive ? segment.indexes : loadIndexesNow(segment);
   for (let attempt: Attempt = { offset, entriesBelow: offset }; ;) {
     known.offsets.truncateTo(attempt.entriesBelow);
@@ -144,6 +159,7 @@ function truncateSegment({ segments, config }: TruncatedLog, segment: Segment, o
     const found = findEnd(segment, indexes, { offset: attempt.offset, isCompact: config.isCompact });
     if ('position' in found) {
       if (found.position === 0) indexes.firstTimestamp = null;
+      if (found.endOffset < offset) invalidateJournal(log, found.endOffset);
       segment.truncateTo(found.position, indexes);
       segment.becomeActive(indexes);
       return Math.max(found.endOffset, Math.min(offset, segments.startOffset));

@@ -375,13 +375,11 @@ export class PartitionLog implements Flushable {
   /** Removes all records at or above `offset`, including the whole batch that contains it. Throws StorageError. */
   truncateTo(offset: Offset): void {
     this.current.status.change(() => truncateLog(this.current, offset));
-    this.current.flusher.onTruncated(this);
   }
 
   /** Removes all records and restarts the log at `offset`, with the given producer snapshot. Throws StorageError. */
   truncateFullyAndStartAt(offset: Offset, producers: Uint8Array | null = null): void {
     this.current.status.change(() => truncateWholeLog(this.current, offset, producers));
-    this.current.flusher.onTruncated(this);
   }
 
   /**
