@@ -51,7 +51,7 @@ function open(directory: string): Promise<LogManager> {
     directories: [directory],
     clusterId: null,
     nodeId: 1,
-    configOf: () => defaultLogConfig,
+    defaultConfig: defaultLogConfig,
     maxProducerIdExpirationMs: () => 86_400_000,
     tailCache: { maxTotalBytes: 1 << 20, maxBytesPerLog: 1 << 16 },
     codecs: nodeCodecs,

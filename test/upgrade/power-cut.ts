@@ -30,13 +30,15 @@ function defer(callback: () => void): void {
 }
 
 function open({ LogManager, defaultLogConfig }: typeof current, disk: current.MemoryFs, prng: Prng): Promise<current.LogManager> {
+  // Releases up to 0.8.0 take `configOf` in place of `defaultConfig`.
+  const configs = { defaultConfig: defaultLogConfig, configOf: () => defaultLogConfig };
   return LogManager.open({
     fs: disk.mount(),
     clock,
     directories: ['/data'],
     clusterId: null,
     nodeId: 1,
-    configOf: () => defaultLogConfig,
+    ...configs,
     maxProducerIdExpirationMs: () => 86_400_000,
     tailCache: { maxTotalBytes: 0, maxBytesPerLog: 0 },
     // Small files, so that the power cut finds the journal in any stage of reusing them.

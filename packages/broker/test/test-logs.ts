@@ -17,7 +17,7 @@ export function openTestLogs({ fs, clock }: TestDisk, change: Partial<LogManager
     directories: ['/data'],
     clusterId: null,
     nodeId: 1,
-    configOf: () => defaultLogConfig,
+    defaultConfig: defaultLogConfig,
     maxProducerIdExpirationMs: () => 86_400_000,
     tailCache: { maxTotalBytes: 1 << 20, maxBytesPerLog: 1 << 16 },
     processes: { self: { processId: prng.uint32(), startTime: 'now', bootId: 'boot' }, isAlive: () => false },

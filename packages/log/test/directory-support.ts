@@ -17,14 +17,15 @@ export function newUuid(): string {
   return uuidOf(Uint8Array.from({ length: 16 }, () => prng.below(256)));
 }
 
-export function openSeveral(fs: Fs, options: Partial<LogManagerOptions> = {}, config: LogConfig = defaultLogConfig) {
-  return LogManager.open({
+/** Like a broker, this applies the topics' `config` only after the logs have been recovered. */
+export async function openSeveral(fs: Fs, options: Partial<LogManagerOptions> = {}, config: LogConfig = defaultLogConfig) {
+  const manager = await LogManager.open({
     fs,
     clock: new ManualClock(0, startMs),
     directories,
     clusterId: null,
     nodeId: 1,
-    configOf: () => config,
+    defaultConfig: { ...defaultLogConfig, flushMode: config.flushMode },
     maxProducerIdExpirationMs: () => 86_400_000,
     tailCache: { maxTotalBytes: 1 << 20, maxBytesPerLog: 1 << 16 },
     processes: { self: { processId: 1, startTime: 'now', bootId: 'boot' }, isAlive: () => false },
@@ -34,6 +35,8 @@ export function openSeveral(fs: Fs, options: Partial<LogManagerOptions> = {}, co
     onDirectoryOffline: () => {},
     ...options,
   });
+  for (const log of manager.logs()) log.updateConfig(config);
+  return manager;
 }
 
 export function keyOf(topicName: string): PartitionKey {

@@ -33,7 +33,7 @@ export function managerOptions(fs: Fs): LogManagerOptions {
     directories: [root],
     clusterId: 'cluster',
     nodeId: 1,
-    configOf: () => config,
+    defaultConfig: config,
     maxProducerIdExpirationMs: () => 86_400_000,
     tailCache: { maxTotalBytes: 65_536, maxBytesPerLog: 65_536 },
     codecs: nodeCodecs,

@@ -89,7 +89,9 @@ async function dueLogs(run: CompactionRound): Promise<PartitionLog[]> {
   const nowMs = run.nowMs();
   for (const log of run.logs()) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    const range = log.config.isCompact && run.mayCompact(log) ? log.upkeep.compactionRange(nowMs, run.cleanupLimitOf(log)) : null;
+    if (!log.config.isCompact || !run.mayCompact(log)) continue;
+    if (log.upkeep.lacksCreationTimes) await run.guard(log, () => log.upkeep.readCreationTimes());
+    const range = log.upkeep.compactionRange(nowMs, run.cleanupLimitOf(log));
     if (range !== null && isCompactionDue(log.config, range)) due.push({ log, dirtyRatio: range.dirtyRatio });
   }
   return due.sort((a, b) => b.dirtyRatio - a.dirtyRatio).map(({ log }) => log);

@@ -10,6 +10,7 @@ import { logSuffix, parsePartitionDirectory, partitionDirectoryName, unrestoredB
 import { loadTopicId } from '../files/partition-metadata.ts';
 import { markRecreated } from '../files/recreated-marker.ts';
 import { saveSyncedOffset } from '../files/salvage-files.ts';
+import type { LogConfig } from '../log-config.ts';
 import { visitAll } from '../parallel.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import { LoadingFs } from './loading-fs.ts';
@@ -23,6 +24,8 @@ export class FoundLogs {
   readonly #options: LogManagerOptions & { readonly loop: EventLoop };
   readonly #parts: ManagerParts;
   readonly #maxConcurrency: number;
+  /** The config of every found log until its topic is known. */
+  readonly #provisionalConfig: LogConfig;
   /** The paths of the logs that have an `unrestored-batches` file. */
   readonly #incomplete = new Set<string>();
 
@@ -30,6 +33,7 @@ export class FoundLogs {
     this.#options = options;
     this.#parts = parts;
     this.#maxConcurrency = options.maxConcurrency ?? defaultConcurrency;
+    this.#provisionalConfig = { ...options.defaultConfig, isDelete: false, isCompact: false };
   }
 
   /** Opens every log in a directory. An I/O error takes the directory offline. */
@@ -62,7 +66,7 @@ export class FoundLogs {
     try {
       if (parsed.kind === 'future')
         this.#parts.moves.onFound(directory, path, partitionDirectoryName(parsed.topicName, parsed.partition));
-      if (parsed.kind === 'live') directory.add(await this.#load(directory, name, parsed.topicName));
+      if (parsed.kind === 'live') directory.add(await this.#load(directory, name));
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noDescriptors') throw error;
       if (error.kind !== 'corrupt') directory.goOffline(error);
@@ -76,7 +80,7 @@ export class FoundLogs {
     }
   }
 
-  async #load(directory: LogDirectory, name: string, topicName: string): Promise<PartitionLog> {
+  async #load(directory: LogDirectory, name: string): Promise<PartitionLog> {
     const path = join(directory.path, name);
     const fs = new LoadingFs(this.#options.fs, path);
     try {
@@ -84,7 +88,7 @@ export class FoundLogs {
       const files = fs.list(path);
       if (!files.some((file) => file.includes(logSuffix))) markRecreated(fs, path);
       if (files.includes(unrestoredBatchesFile)) this.#incomplete.add(path);
-      const config = this.#options.configOf(topicName);
+      const config = this.#provisionalConfig;
       return await this.#parts.opener.open(directory, { name, topicId, config, isNew: false, path }, { fs });
     } finally {
       fs.forget();
@@ -168,7 +172,8 @@ export class FoundLogs {
       if (log.needsSync && (log.durableOffset < log.logEndOffset || log.recovery.rewrittenBytes > 0)) await log.syncOnce();
     });
     try {
-      for (const log of [...directory.logs.values()]) if (this.#incomplete.has(log.directory)) await this.#withhold(directory, log);
+      for (const log of [...directory.logs.values()])
+        if (this.#incomplete.has(log.directory)) await this.#withhold(directory, log);
       if (!directory.isOffline) directory.finishRecovery();
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
@@ -176,15 +181,15 @@ export class FoundLogs {
     }
   }
 
-  /** Closes a log that lacks journaled records, and keeps it from being served or replaced by an empty one (B21). */
+  /** Closes a log that lacks journaled records, and keeps it from being served or replaced by an empty one (B22). */
   async #withhold(directory: LogDirectory, log: PartitionLog): Promise<void> {
     await log.close();
-    const path = join(log.directory, unrestoredBatchesFile);
+    // The broker's log abridges long errors, and names the partition and its directory in other fields.
     const message =
-      `${log.name} is offline on this broker, because its log lacks acknowledged records that are kept in ${path}. Stop the ` +
-      `broker. If another replica is in sync, move ${log.directory} out of the log directory, and the broker will copy that ` +
-      'replica. Otherwise move only that file, and the broker will serve the partition without the missing records';
-    const error = new StorageError('offline', path, message);
+      `the replica is offline, because its log lacks records that recovery has kept in ${unrestoredBatchesFile}. Stop the ` +
+      "broker. If another replica is in sync, move the partition's directory away. Otherwise move only that file away, to " +
+      'serve the partition without those records';
+    const error = new StorageError('offline', log.directory, message);
     directory.remove(log);
     directory.withheld.set(log.name, { log, error });
     this.unreadable.push({ directory: log.directory, error });

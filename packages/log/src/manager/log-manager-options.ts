@@ -33,8 +33,13 @@ export interface LogManagerOptions {
   /** The expected cluster id. If null, the id stored in the directories is used, or a new one is generated. */
   clusterId: string | null;
   nodeId: number;
-  /** Returns the initial config of a log found at startup. `updateConfig` replaces it once the metadata is loaded. */
-  configOf: (topicName: string) => LogConfig;
+  /**
+   * The broker's defaults. A log found at startup has them until `getOrCreate` gives it its topic's config, but without a cleanup
+   * policy, because the default one may be wrong for the topic.
+   */
+  defaultConfig: LogConfig;
+  /** Whether Kafka's log cleaner may have left offset gaps in the log with this name. By default no log has any. */
+  mayHaveGaps?: (name: string) => boolean;
   /** `producer.id.expiration.ms`. */
   maxProducerIdExpirationMs: () => number;
   /** By default the producer state is not counted. */

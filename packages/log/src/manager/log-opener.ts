@@ -64,6 +64,7 @@ export class LogOpener {
       ...(codecs === undefined ? {} : { codecs }),
       ...(onSynced === undefined ? {} : { onSynced }),
       directory: path,
+      mayHaveGaps: this.#options.mayHaveGaps?.(name) ?? false,
       // A log without a checkpoint entry gets recovery point 0, so that it is scanned in full.
       recoveryPoint: isCheckpointed ? (directory.recoveryPoints.get(name) ?? 0) : 0,
       highWatermark: isCheckpointed ? (directory.highWatermarks.get(name) ?? 0) : 0,

@@ -132,6 +132,8 @@ export class LogMoves {
     const move = this.of(log);
     const from = this.#options.directories.find(({ logs }) => logs.get(log.name) === log);
     if (move === undefined || from === undefined || this.#isClosed || this.#running.has(log.name)) return { kind: 'interrupted' };
+    // A copy that was found at startup does not have its topic's config yet.
+    move.copy.updateConfig(whileCopied(log.config));
     const { fs, newUuid, defer, removed } = this.#options;
     const state = { isWanted: true, end: Promise.resolve<unknown>(undefined) };
     const shouldContinue = (): boolean => state.isWanted && !this.#isClosed && pace.shouldContinue();
@@ -177,7 +179,7 @@ export class LogMoves {
       const copy = await this.#options.open(directory, { name, topicId, config: whileCopied(log.config), isNew: false, path });
       directory.add(copy, directory.copies);
       // The source may have been compacted since, removing tombstones that the copy never received. Restart the copy.
-      if (log.config.isCompact || log.current.segments.compactedOffset > 0) copy.truncateFullyAndStartAt(0);
+      if (log.current.segments.compactedOffset > 0) copy.truncateFullyAndStartAt(0);
       log.current.isMoving = true;
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;

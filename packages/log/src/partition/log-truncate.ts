@@ -5,7 +5,7 @@
  * first. Then the later segments are deleted and the directory is synced, and only then is the last remaining segment shortened.
  */
 
-import { sometimes, type BytePosition, type Clock, type Offset } from '@jackdaw/base';
+import { assert, sometimes, type BytePosition, type Clock, type Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset } from '@jackdaw/protocol';
 import { readSmallFile } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
@@ -19,6 +19,7 @@ import type { LogConfig } from '../log-config.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
 import { headerBytes } from '../reading/header-walk.ts';
 import type { TailCache } from '../reading/tail-cache.ts';
+import { assertConsistent } from '../recovery/log-invariants.ts';
 import { hasTrustedFlags, hasValidCrcNow, scanHeadersNow } from '../segment/batch-scanner.ts';
 import { OffsetIndex } from '../segment/offset-index.ts';
 import { SegmentIndexes } from '../segment/segment-indexes.ts';
@@ -84,6 +85,9 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
   const endOffset = truncateSegment(log, segments.active, offset);
   finishTruncation(log, endOffset);
   if (endOffset < offset) log.recoveryPoint.lower(endOffset);
+  assert(endOffset <= offset, 'a truncation keeps no record at or above its offset', endOffset);
+  assert(log.durable.offset <= endOffset, 'a truncated record does not count as durable (B1)', endOffset);
+  assertConsistent(log);
   log.copy?.onTruncated(endOffset);
 }
 
@@ -114,6 +118,7 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   segments.endOffset = offset;
   segments.corruptOffset = null;
   durable.startAt(offset);
+  assertConsistent(log);
   log.copy?.onFullyTruncated(offset, snapshot);
 }
 

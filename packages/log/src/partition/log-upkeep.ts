@@ -5,10 +5,12 @@ import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { compactionBacklog, type CompactionBacklog, type CompactionProgress } from '../compaction/compaction-backlog.ts';
 import { compactionRange, dirtySection, type CompactionRange } from '../compaction/compaction-range.ts';
 import { compactLog, type CompactionOptions, type CompactionResult } from '../compaction/compaction.ts';
+import { StorageError } from '../disk/fs.ts';
 import { writeEpochsOfRecords } from '../epochs/leader-epoch-file.ts';
 import { findGap, removeGapMarkers, type Gap } from '../files/gap-markers.ts';
 import { unmarkRecreated } from '../files/recreated-marker.ts';
 import { removeSalvage } from '../files/salvage-files.ts';
+import { readCreationTimes } from '../recovery/creation-times.ts';
 import { retainLog } from './log-retention.ts';
 import { salvageableEndOffset, salvageLog } from './log-salvage.ts';
 import type { MaintainedLog } from './maintained-log.ts';
@@ -52,6 +54,22 @@ export class LogUpkeep {
   /** Removes files that have been `.deleted` for `file.delete.delay.ms`, off the event loop. Rejects with StorageError. */
   removeDueFiles(nowMs: number): Promise<void> {
     return this.#log.current.segments.context.directory.removeDue(nowMs);
+  }
+
+  /** Whether `readCreationTimes` has anything to do. */
+  get lacksCreationTimes(): boolean {
+    return this.#log.current.segments.all.some(({ isFirstTimestampUnread }) => isFirstTimestampUnread);
+  }
+
+  /** Reads the creation times of the segments that were found at startup, from which `max.compaction.lag.ms` counts. */
+  async readCreationTimes(): Promise<void> {
+    const { segments, status } = this.#log.current;
+    try {
+      await readCreationTimes(segments, () => status.isOver || status.isClosing);
+    } catch (error) {
+      // The cleaner's next round retries. The segment may have been deleted during the read.
+      if (!(error instanceof StorageError)) throw error;
+    }
   }
 
   /** Returns the range that can be compacted now, or null if there is none or the log is not eligible. */

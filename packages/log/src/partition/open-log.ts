@@ -247,7 +247,7 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   const directory = new PartitionDirectory(fs, options.directory, options.isNew);
   const loaded = await loadLog({
     clock,
-    config,
+    config: { mayHaveGaps: options.mayHaveGaps ?? false },
     hadCleanShutdown,
     recoveryPoint,
     logStartOffset,

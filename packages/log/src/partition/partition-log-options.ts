@@ -20,7 +20,10 @@ export interface PartitionLogOptions {
   name: string;
   directory: string;
   topicId: string;
+  /** The config for after recovery, which depends only on its `flushMode`. */
   config: LogConfig;
+  /** See `RecoveryConfig`. Default: false. */
+  mayHaveGaps?: boolean;
   recoveryPoint: Offset;
   /** The saved high watermark. With `flushMode` `durable`, every record below it was once on disk. */
   highWatermark?: Offset;

@@ -1,7 +1,7 @@
 /**
  * Decides when to roll a new segment, and performs the roll (Kafka's LogSegment.shouldRoll and UnifiedLog.roll).
  */
-import { buggify, sometimes, type Offset } from '@jackdaw/base';
+import { assert, buggify, sometimes, type Offset } from '@jackdaw/base';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import type { DurableEnd } from '../flush/durable-end.ts';
 import type { SharedFlusher } from '../flush/log-flusher.ts';
@@ -84,6 +84,7 @@ function ageMs(segment: Segment, newestTimestamp: number, nowMs: number): number
 export function rollAt(log: RollingLog, baseOffset: Offset, nowMs: number): void {
   const { segments, producers, epochs } = log;
   if (segments.active.baseOffset >= baseOffset) return;
+  assert(baseOffset >= segments.endOffset, 'a new segment never overlaps the log', baseOffset);
   sometimes('log: segment rolled');
   // If the epoch checkpoint is out of date, keep the recovery point inside the old segment, so that recovery scans that segment
   // (B6, A4). Recovery rebuilds epochs only from the batches that it scans, and after a truncation the log may have grown back to

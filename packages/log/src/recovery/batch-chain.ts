@@ -1,10 +1,12 @@
 /**
  * Checks during recovery that each batch continues the previous one (B2, B3).
  *
- * Offsets must be contiguous, except in a compacted log, and epochs must never decrease. The log is truncated at the first
- * violation. There are two causes: valid but stale batches, left when a crash undid a truncation but kept later writes, and a
- * corrupt base offset or epoch, which the CRC does not cover. A batch that follows a gap or raises the epoch is therefore
- * suspect until the next batch confirms it.
+ * Offsets must be contiguous, unless Kafka may have compacted the log, and epochs must never decrease. The log is truncated at
+ * the first violation.
+ *
+ * There are two causes: valid but stale batches, left when a crash undid a truncation but kept later writes, and a corrupt base
+ * offset or epoch, which the CRC does not cover. A batch that follows a gap or raises the epoch is therefore suspect until the
+ * next batch confirms it.
  */
 
 import type { BytePosition, LeaderEpoch, Offset } from '@jackdaw/base';
@@ -24,7 +26,7 @@ export interface EpochRaise {
 }
 
 export class BatchChain {
-  readonly #isCompact: boolean;
+  readonly #mayHaveGaps: boolean;
   #nextOffset: Offset;
   #epoch: LeaderEpoch;
   /** Set if the last batch raised the leader epoch. `from` is the epoch before it. */
@@ -38,10 +40,10 @@ export class BatchChain {
   /** The location of an earlier accepted batch that the latest rejected batch shows to be invalid. */
   suspect: BatchLocation | null = null;
 
-  constructor(start: { nextOffset: Offset; epoch: LeaderEpoch; isCompact: boolean }) {
+  constructor(start: { nextOffset: Offset; epoch: LeaderEpoch; mayHaveGaps: boolean }) {
     this.#nextOffset = start.nextOffset;
     this.#epoch = start.epoch;
-    this.#isCompact = start.isCompact;
+    this.#mayHaveGaps = start.mayHaveGaps;
   }
 
   /** The offset after the last accepted batch. */
@@ -54,11 +56,11 @@ export class BatchChain {
     return this.#raise;
   }
 
-  /** Whether the segment's base offset continues the previous segment. Only a compacted log may have gaps between segments. */
+  /** Whether the segment's base offset continues the previous segment. */
   canContinueWith(segment: Segment): boolean {
     const isGap = segment.baseOffset > this.#nextOffset;
     if (segment.baseOffset < this.#nextOffset) this.suspect = this.#causeOfOverlap(segment.baseOffset);
-    if (segment.baseOffset < this.#nextOffset || (isGap && !this.#isCompact)) return false;
+    if (segment.baseOffset < this.#nextOffset || (isGap && !this.#mayHaveGaps)) return false;
     this.gap = null;
     this.#lastGap = null;
     this.#nextOffset = segment.baseOffset;
@@ -71,7 +73,7 @@ export class BatchChain {
     const epoch = batchLeaderEpoch(bytes, position);
     const isGap = baseOffset > this.#nextOffset;
     if (baseOffset < this.#nextOffset) this.suspect = this.#causeOfOverlap(baseOffset);
-    if (baseOffset < this.#nextOffset || (isGap && !this.#isCompact)) return false;
+    if (baseOffset < this.#nextOffset || (isGap && !this.#mayHaveGaps)) return false;
     // The batch that raised the epoch is corrupt, or was written after a truncation that a crash undid. Either way it can be
     // dropped.
     const isLower = epoch < this.#epoch;

@@ -3,8 +3,8 @@
  * would be dropped.
  *
  * A file is renamed only if no other file vouches for its name, and the other files and its own first batches agree on exactly
- * one base offset that has no segment. The batches alone are not enough: the CRC does not cover their base offsets, and a
- * compacted segment's first batch may start above its name.
+ * one base offset that has no segment. The batches alone are not enough: the CRC does not cover their base offsets, and the
+ * first batch of a segment that Kafka compacted may start above its name.
  */
 import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset } from '@jackdaw/protocol';
@@ -30,7 +30,7 @@ export interface NameEvidence {
   readonly logStartOffset: Offset;
   /** The offset in the first segment's marker, or null. */
   readonly firstBaseOffset: Offset | null;
-  readonly isCompact: boolean;
+  readonly mayHaveGaps: boolean;
 }
 
 /** The offsets at which the other files say that a segment starts. */
@@ -105,12 +105,12 @@ async function baseOfBatches(context: SegmentContext, file: SegmentFile, evidenc
     if (base <= (previous ?? -1) || base > firstOffset) return false;
     const recorded = readSizeFile(fs, join(directory.path, segmentFileName(base, sizeSuffix)));
     if (recorded?.sizeBytes === file.sizeBytes) return true;
-    return base === firstOffset || (recorded === null && evidence.isCompact && file.namedOffset > firstOffset);
+    return base === firstOffset || (recorded === null && evidence.mayHaveGaps && file.namedOffset > firstOffset);
   });
   if (candidates.length > 0) return candidates.length === 1 ? (candidates[0] ?? null) : null;
   // No other file names the base offset, which is possible after a crash: the newest segments may have no index, and their
   // predecessors no size file. Decide from the first batch and the end of the previous segment.
-  const mayBeCompacted = evidence.isCompact && file.namedOffset < firstOffset;
+  const mayBeCompacted = evidence.mayHaveGaps && file.namedOffset < firstOffset;
   if (mayBeCompacted || likely.has(file.namedOffset) || previous === firstOffset) return null;
   const fits = previous === undefined ? likely.has(firstOffset) : (await endOffsetOf(context, previous)) === firstOffset;
   return fits ? firstOffset : null;

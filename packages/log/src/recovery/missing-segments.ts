@@ -8,7 +8,7 @@
  *
  * A crash cannot look like this. A segment's name is durable before its indexes are written, and deletion leaves a `.deleted`
  * file. An empty segment counts only if it was synced. Kafka's log cleaner can leave an empty segment with empty indexes, so in a
- * compacted topic the indexes must show that there were records.
+ * log that it may have compacted, the indexes must show that there were records.
  */
 import type { Offset } from '@jackdaw/base';
 import { join } from 'node:path';
@@ -106,13 +106,13 @@ export function recreateFirstSegment(
 }
 
 /** The segments that have lost all their records. The last segment is checked against the recovery point instead. */
-export function findEmptiedSegments(segments: readonly Segment[], synced: SyncedRange, isCompact: boolean): Segment[] {
+export function findEmptiedSegments(segments: readonly Segment[], synced: SyncedRange, mayHaveGaps: boolean): Segment[] {
   return segments.filter(({ context, baseOffset, sizeBytes }, index) => {
     const next = segments[index + 1];
     if (sizeBytes > 0 || next === undefined) return false;
     if (next.baseOffset <= synced.startOffset || next.baseOffset > synced.endOffset) return false;
     const hadAborts = context.fs.stat(join(context.directory.path, segmentFileName(baseOffset, hasAbortsSuffix))) !== null;
-    return !isCompact || hadAborts || hasIndexEntries(context, baseOffset);
+    return !mayHaveGaps || hadAborts || hasIndexEntries(context, baseOffset);
   });
 }
 

@@ -25,3 +25,17 @@ export interface RecoveryReport {
   /** The intact batches that were removed because they followed a torn write, or null if there were none. */
   kept: KeptBatches | null;
 }
+
+export function emptyReport(wasUnclean: boolean): RecoveryReport {
+  return {
+    wasUnclean,
+    scannedBytes: 0,
+    rewrittenBytes: 0,
+    truncatedBytes: 0,
+    deletedSegments: 0,
+    rebuiltIndexes: 0,
+    lostDurableRecords: false,
+    wasCutInTheMiddle: false,
+    kept: null,
+  };
+}

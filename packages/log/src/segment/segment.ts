@@ -51,6 +51,8 @@ export class Segment {
   readonly context: SegmentContext;
   /** The wall-clock creation time. For a segment found at startup, it is an estimate (see `recovery/creation-times.ts`). */
   createdMs: number;
+  /** True while `createdMs` is only the modification time that the file had at startup. */
+  isFirstTimestampUnread = false;
   lastAppendMs: number;
   /** A fixed per-segment jitter that keeps many logs from rolling at the same time (`segment.jitter.ms`). */
   jitterMs = 0;

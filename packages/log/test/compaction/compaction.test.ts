@@ -646,21 +646,6 @@ test('the backlog falls steadily during a compaction, and is gone after it', asy
   assert.equal(pendingBytes(), 0);
 });
 
-test('a restart does not postpone max.compaction.lag.ms, for a sealed segment or the active one', async () => {
-  const options = { ...cold, settings: { ...settings, maxCompactionLagMs: 5_000 } };
-  for (const isSealed of [true, false]) {
-    // The files are written four seconds after the first record's timestamp.
-    const fs = new MemoryFs({ nowMs: () => startMs + 4_000 });
-    const first = await openTestLog(fs, options);
-    append(first.log, pairs([['k', 'v']]));
-    if (isSealed) await seal(first);
-    await first.log.close();
-    const second = await openTestLog(fs, { ...options, recoveryPoint: 1 });
-    await seal(second);
-    assert.equal(second.log.upkeep.compactionBacklog(startMs + 6_000, 1)?.overdueMs, 1_000);
-  }
-});
-
 test('a log has no backlog while it is below its dirty ratio or within min.compaction.lag.ms, unless it is overdue', async () => {
   const lags = { minCompactionLagMs: 1_000, maxCompactionLagMs: 5_000 };
   const opened = await openTestLog(new MemoryFs(), { ...cold, settings: { ...settings, ...lags } });

@@ -318,7 +318,12 @@ test('B13: a batch whose relative offset would overflow starts a new segment', a
   assert.equal(log.segmentCount, 3);
   const bytes = await readAll(log);
   await log.close();
-  const again = await openTestLog(fs, { tailBytes: 0, hadCleanShutdown: false, settings: { isCompact: true } });
+  const again = await openTestLog(fs, {
+    tailBytes: 0,
+    hadCleanShutdown: false,
+    mayHaveGaps: true,
+    settings: { isCompact: true },
+  });
   assert.equal(again.log.logEndOffset, far * 4 + 1);
   assert.deepEqual(await readAll(again.log), bytes);
 });

@@ -62,7 +62,10 @@ function damage(disk: MemoryFs, index: number, fault: Fault): void {
 
 /** Returns what is wrong with the log after a salvage. Only the batches in `mayBeLost` may be missing. */
 async function problemsOf(disk: MemoryFs, mayBeLost: readonly number[], isCompact: boolean): Promise<string[]> {
-  const log = logOf(await openSeveral(disk.mount(), { directories: ['/data'] }, { ...defaultLogConfig, isCompact }), 't');
+  const log = logOf(
+    await openSeveral(disk.mount(), { directories: ['/data'], mayHaveGaps: () => isCompact }, { ...defaultLogConfig, isCompact }),
+    't',
+  );
   const reportedEnd = await log.upkeep.salvageableEndOffset();
   await log.upkeep.salvage(1);
   const bytes = await readAll(log);

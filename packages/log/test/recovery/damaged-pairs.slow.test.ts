@@ -23,7 +23,7 @@ const pathOf = (base: number): string => `/data/t-0/${segmentFileName(base, '.lo
 const contentOf = (disk: MemoryFs, path: string): Buffer => Buffer.from(disk.contentOf(path) ?? assert.fail(path));
 
 function open(disk: MemoryFs, config: LogConfig = defaultLogConfig) {
-  return openSeveral(disk.mount(), { directories: ['/data'] }, config);
+  return openSeveral(disk.mount(), { directories: ['/data'], mayHaveGaps: () => config.isCompact }, config);
 }
 
 function append(log: PartitionLog, from: number, to: number): void {

@@ -28,12 +28,17 @@ import { batchOf, flipByte, logOf, putFile, readAll, startMs } from '../support.
 const nothing = new Uint8Array(0);
 const pathOf = (base: number, suffix = '.log'): string => `/data/t-0/${segmentFileName(base, suffix)}`;
 
-async function open(disk: MemoryFs, settings: Partial<LogConfig> = {}) {
+async function open(disk: MemoryFs, { mayHaveGaps = false, ...settings }: Partial<LogConfig> & { mayHaveGaps?: boolean } = {}) {
   const reports: DamagedFile[] = [];
   const manager = await openSeveral(
     disk.mount(),
-    { directories: ['/data'], clock: new ManualClock(0, startMs), onDamagedFile: (file) => void reports.push(file) },
-    { ...defaultLogConfig, ...settings },
+    {
+      directories: ['/data'],
+      mayHaveGaps: () => mayHaveGaps,
+      clock: new ManualClock(0, startMs),
+      onDamagedFile: (file) => void reports.push(file),
+    },
+    { ...defaultLogConfig, isCompact: mayHaveGaps, ...settings },
   );
   disk.syncDirectoryNow('/');
   return { manager, reports, reported: () => reports.map(({ path }) => basename(path)) };
@@ -90,15 +95,15 @@ const losses = {
 
 for (const [how, lose] of Object.entries(losses)) {
   for (const stop of ['clean', 'crash'] as const) {
-    for (const isCompact of [false, true]) {
-      test(`a segment is ${how}: a sole replica keeps the others (${stop}, compacted: ${isCompact})`, async () => {
+    for (const mayHaveGaps of [false, true]) {
+      test(`a segment is ${how}: a sole replica keeps the others (${stop}, Kafka may have compacted it: ${mayHaveGaps})`, async () => {
         for (const [base, committed] of [
           [0, [6, 10]],
           [6, [2, 10]],
         ] as const) {
           const disk = await stoppedLog(stop);
           lose(disk, pathOf(base));
-          const { manager, reported } = await open(disk, { isCompact });
+          const { manager, reported } = await open(disk, { mayHaveGaps });
           const log = logOf(manager, 't');
           assert.deepEqual([log.logStartOffset, log.logEndOffset, manager.damagedLogs], [0, base, 1]);
           assert.deepEqual(reported(), [segmentFileName(base, '.log')]);
@@ -110,14 +115,14 @@ for (const [how, lose] of Object.entries(losses)) {
   }
 }
 
-test('a segment emptied along with its indexes is reported, in a compacted topic only if it had an abort marker', async () => {
-  for (const [base, isCompact] of [
+test('a segment emptied along with its indexes is reported, unless Kafka may have done it and it had no abort marker', async () => {
+  for (const [base, mayHaveGaps] of [
     [6, false],
     [3, true],
   ] as const) {
     const disk = await stoppedLog();
     for (const suffix of ['.log', '.index', '.timeindex', '.txnindex']) putFile(disk, pathOf(base, suffix), nothing);
-    const { manager, reported } = await open(disk, { isCompact });
+    const { manager, reported } = await open(disk, { mayHaveGaps });
     assert.deepEqual([logOf(manager, 't').logEndOffset, manager.damagedLogs], [base, 1]);
     assert.ok(reported().includes(segmentFileName(base, '.log')));
   }
@@ -179,10 +184,10 @@ for (const stop of ['clean', 'crash'] as const) {
       [9, pathOf(1033)],
       [9, pathOf(8)],
     ] as const) {
-      for (const isCompact of [false, true]) {
+      for (const mayHaveGaps of [false, true]) {
         const disk = await stoppedLog(stop);
         disk.rename(pathOf(base), name);
-        const { manager, reported } = await open(disk, { isCompact });
+        const { manager, reported } = await open(disk, { mayHaveGaps });
         const log = logOf(manager, 't');
         assert.deepEqual([reported(), log.upkeep.hasSalvage, log.logEndOffset], [[basename(name)], false, 12], name);
         assert.deepEqual(await committedOffsets(log), [2, 6, 10]);
@@ -191,7 +196,7 @@ for (const stop of ['clean', 'crash'] as const) {
   });
 }
 
-test('a compacted segment that starts above its name keeps the name, and gets it back', async () => {
+test('a segment that Kafka compacted and that starts above its name keeps the name, and gets it back', async () => {
   for (const name of [pathOf(3), pathOf(1027), pathOf(1)]) {
     const disk = await stoppedLog();
     const whole = disk.contentOf(pathOf(3)) ?? assert.fail();
@@ -199,7 +204,7 @@ test('a compacted segment that starts above its name keeps the name, and gets it
     for (const suffix of ['.log', '.size', '.index', '.timeindex']) disk.unlink(pathOf(3, suffix));
     await writeSizeFile(disk, pathOf(3, '.size'), { sizeBytes: compacted.length, endOffset: 6 });
     putFile(disk, name, compacted);
-    const log = logOf((await open(disk, { isCompact: true })).manager, 't');
+    const log = logOf((await open(disk, { mayHaveGaps: true })).manager, 't');
     assert.deepEqual([log.logEndOffset, disk.contentOf(pathOf(3))], [12, compacted], name);
   }
 });
@@ -213,13 +218,13 @@ test('an empty segment beyond the end of a cleanly closed log does not move the 
 });
 
 test('truncating a segment that ends inside a batch removes the partial batch', async () => {
-  for (const isCompact of [false, true]) {
+  for (const mayHaveGaps of [false, true]) {
     for (const keptBytes of [1, 10, 30, 60, 61, 65]) {
       const disk = await stoppedLog();
       const whole = Buffer.from(disk.contentOf(pathOf(3)) ?? assert.fail());
       const position = [...eachBatch(whole)][2] ?? assert.fail();
       putFile(disk, pathOf(3), whole.subarray(0, position + keptBytes));
-      const log = logOf((await open(disk, { isCompact })).manager, 't');
+      const log = logOf((await open(disk, { mayHaveGaps })).manager, 't');
       log.truncateTo(5);
       log.appendAsFollower(whole.subarray(position));
       assert.deepEqual(Buffer.from(disk.contentOf(pathOf(3)) ?? assert.fail()), whole, `${keptBytes} bytes of the batch`);
@@ -413,7 +418,7 @@ test("index files of a merged segment, and a segment that Kafka's cleaner emptie
   disk.unlink(pathOf(3));
   for (const suffix of ['.txnindex', '.txnindex.crc', '.hasaborts', '.size']) disk.unlink(pathOf(0, suffix));
   for (const suffix of ['.log', '.index', '.timeindex']) putFile(disk, pathOf(6, suffix), nothing);
-  const { manager, reports } = await open(disk, { isCompact: true });
+  const { manager, reports } = await open(disk, { mayHaveGaps: true });
   assert.deepEqual([reports, manager.damagedLogs, logOf(manager, 't').logEndOffset], [[], 0, 12]);
 });
 
@@ -545,10 +550,10 @@ function removeSegment(disk: MemoryFs, base: number): void {
 
 test('first segments that are missing together with their indexes are not mistaken for retention', async () => {
   for (const stop of ['clean', 'crash'] as const) {
-    for (const isCompact of [false, true]) {
+    for (const mayHaveGaps of [false, true]) {
       const disk = await stoppedLog(stop);
       for (const base of [0, 3]) removeSegment(disk, base);
-      const { manager, reported } = await open(disk, { isCompact });
+      const { manager, reported } = await open(disk, { mayHaveGaps });
       const log = logOf(manager, 't');
       assert.deepEqual([log.logStartOffset, log.logEndOffset, manager.damagedLogs], [0, 0, 1]);
       assert.deepEqual(reported(), [segmentFileName(0, '.log')]);

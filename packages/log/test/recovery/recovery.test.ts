@@ -339,8 +339,8 @@ test('B13: an empty active segment survives a restart', async () => {
   }
 });
 
-test('a segment is dropped if its predecessor lost its tail in a crash, unless the topic is compacted', async () => {
-  for (const isCompact of [false, true]) {
+test('a segment is dropped if its predecessor lost its tail in a crash, unless Kafka may have compacted the log', async () => {
+  for (const mayHaveGaps of [false, true]) {
     const fs = new MemoryFs();
     const { log } = await openTestLog(fs, cold);
     for (let i = 0; i < 6; i++) append(log, batchOfSize(900));
@@ -352,8 +352,13 @@ test('a segment is dropped if its predecessor lost its tail in a crash, unless t
     putFile(fs, first, bytes.slice(0, lastBatch));
     // A crash can lose the tail only before the segment is synced, and no segment from there on has a size file then.
     for (const name of fs.list(dirname(first))) if (name.endsWith('.size')) fs.unlink(baseOf(name));
-    const again = await openTestLog(fs, { settings: { ...settings, isCompact }, tailBytes: 0, hadCleanShutdown: false });
-    assert.equal(again.log.logEndOffset, isCompact ? 6 : batchBaseOffset(bytes, lastBatch));
+    const again = await openTestLog(fs, {
+      settings: { ...settings, isCompact: true },
+      mayHaveGaps,
+      tailBytes: 0,
+      hadCleanShutdown: false,
+    });
+    assert.equal(again.log.logEndOffset, mayHaveGaps ? 6 : batchBaseOffset(bytes, lastBatch));
   }
 });
 

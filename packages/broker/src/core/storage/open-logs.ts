@@ -12,7 +12,6 @@ import {
   readMetaProperties,
   StorageError,
   type Fs,
-  type LogConfig,
   type LogDirectory,
   type PartitionLog,
   type TailCacheOptions,
@@ -104,6 +103,7 @@ function tryMakeDirectory(fs: Fs, directory: string): void {
 
 async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): Promise<LogManager> {
   const { fs, clock, processes, random, scheduler } = options.platform;
+  const mayBeOfKafka = !wasRegisteredHere(fs, config.logDirs);
   const opening = LogManager.open({
     fs,
     volumes: options.volumes,
@@ -111,7 +111,8 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     directories: config.logDirs,
     clusterId: clusterIdFor(config, fs),
     nodeId: config.nodeId,
-    configOf: configsAtStart(config, !wasRegisteredHere(fs, config.logDirs)),
+    defaultConfig: logConfigOf(effectiveTopicConfig(new Map(), config.view), config.durability),
+    mayHaveGaps: (name) => mayBeOfKafka && parsePartitionDirectory(name)?.topicName === offsetsTopic,
     maxProducerIdExpirationMs: () => config.view.number('producer.id.expiration.ms'),
     producerMemory: options.producerMemory,
     openSegments: {
@@ -209,20 +210,6 @@ function clusterIdIn(fs: Fs, directory: string): string | undefined {
     if (!(error instanceof StorageError) || error.kind !== 'io') throw error;
     return undefined;
   }
-}
-
-/**
- * Returns the log configs to use until the metadata is loaded, which are the broker's defaults.
- *
- * The offsets topic is treated as compacted, which permits offset gaps, only if Kafka may have written it. Jackdaw never leaves
- * gaps in that topic, so otherwise a gap means that the end of a segment was lost in a crash (B2).
- */
-function configsAtStart(config: BrokerConfig, mayBeOfKafka: boolean): (topicName: string) => LogConfig {
-  // Compute these once, because there may be thousands of partitions.
-  const topic = effectiveTopicConfig(new Map(), config.view);
-  const ordinary = logConfigOf(topic, config.durability);
-  const offsets = logConfigOf({ ...topic, isDeleting: false, isCompacting: mayBeOfKafka }, config.durability);
-  return (topicName) => (topicName === offsetsTopic ? offsets : ordinary);
 }
 
 function reportRecovery(
