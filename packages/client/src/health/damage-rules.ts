@@ -6,7 +6,7 @@ import type { NodeReport } from './survey.ts';
 const outcomeTexts: ReadonlyMap<string, string> = new Map([
   ['repaired', 'it was repaired, and no records were lost there'],
   ['lost', 'this broker has lost records, which are gone unless another replica has them'],
-  ['offline', 'it is offline on this broker until an operator steps in'],
+  ['offline', 'it is offline on this broker until an operator intervenes'],
 ]);
 /** A newer release may report other outcomes. */
 const unknownOutcomeText = 'it is unknown whether records were lost';
@@ -15,12 +15,13 @@ export function damageFindings(reports: readonly NodeReport[]): HealthFinding[] 
   return reports.flatMap(({ nodeId, damage }) =>
     damage.map(({ outcome, foundMs, count, names }): HealthFinding => {
       const found = `broker ${nodeId} found damaged data in ${listOf(names, count)} at ${utcTime(foundMs)}`;
+      const isOffline = outcome === 'offline';
       return {
         kind: 'damaged_data',
-        impact: outcome === 'offline' ? 'degraded' : 'warning',
+        impact: isOffline ? 'degraded' : 'warning',
         nodeId,
         problem: `${found}; ${outcomeTexts.get(outcome) ?? unknownOutcomeText}`,
-        remedy: `read the log of broker ${nodeId} for the details, and ${outcome === 'offline' ? 'follow its instructions' : 'check its disk'}`,
+        remedy: `read the log of broker ${nodeId} for the details, and ${isOffline ? 'follow its advice' : 'check its disk'}`,
       };
     }),
   );

@@ -1,5 +1,5 @@
 /**
- * Checks the outcome of a journal replay before the journal is deleted (B22). Every journaled batch must now be in its log, or
+ * Checks the outcome of a journal replay before the journal is deleted (B1). Every journaled batch must now be in its log, or
  * have been deleted, truncated or saved for the salvage.
  *
  * The check reads the segments, and does not rely on the replay's reasons for skipping a batch. It fails only if recovery has a
@@ -9,14 +9,8 @@ import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch, endOfBatch } from '@jackdaw/protocol';
 import type { FoundJournal } from '../journal/found-journal.ts';
 import { visitAll } from '../parallel.ts';
+import { findHoles, type Hole } from '../partition/log-holes.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
-import { scanBatches } from '../segment/batch-scanner.ts';
-
-/** A half-open range of offsets for which a log has no batch. */
-interface Hole {
-  readonly from: Offset;
-  readonly to: Offset;
-}
 
 /** A log that may lack journaled batches. */
 interface Suspect {
@@ -68,28 +62,4 @@ function firstUnrestored({ log, holes }: Suspect, batches: Uint8Array): Offset |
     return batchLeaderEpoch(batches, position) < (log.epochForOffset(offset) ?? -1) ? null : offset;
   }
   return null;
-}
-
-/** Returns the holes from `firstOffset` on. The last one starts at the log end. */
-async function findHoles({ current, logStartOffset, logEndOffset }: PartitionLog, firstOffset: Offset): Promise<Hole[]> {
-  const { segments, recoveryPointAtOpen } = current;
-  const holes: Hole[] = [];
-  // Recovery does not examine the records below the recovery point. A read finds and repairs any damage there.
-  let nextOffset = Math.min(Math.max(firstOffset, logStartOffset, recoveryPointAtOpen), logEndOffset);
-  for (const segment of segments.all.slice(segments.indexFor(nextOffset))) {
-    if (nextOffset === logEndOffset) break;
-    const indexes = await segment.acquire();
-    try {
-      const range = { start: indexes.positionBefore(nextOffset), end: segment.sizeBytes, verifyCrc: false };
-      await scanBatches(segment.context.fs, segment.file(), range, (bytes, position) => {
-        const baseOffset = batchBaseOffset(bytes, position);
-        if (baseOffset > nextOffset) holes.push({ from: nextOffset, to: baseOffset });
-        nextOffset = Math.max(nextOffset, batchLastOffset(bytes, position) + 1);
-        return true;
-      });
-    } finally {
-      segment.release();
-    }
-  }
-  return [...holes, { from: nextOffset, to: Infinity }];
 }

@@ -1,6 +1,6 @@
 /**
- * The first step of loading a log: finishes the file operations that a crash interrupted, lists the segments, and finds those that
- * other files show to have lost records. It reads no batches, except to repair a name.
+ * The first step of loading a log: finishes the file operations that a crash interrupted, lists the segments, and finds those
+ * that other files show to have lost records. It reads no batches, except to repair a name.
  */
 import type { Offset } from '@jackdaw/base';
 import { join } from 'node:path';

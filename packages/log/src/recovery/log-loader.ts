@@ -92,9 +92,9 @@ async function load(options: LoadOptions, { segments, epochs, producers }: LogSt
 }
 
 /**
- * Loads a cleanly closed log: the last segment's indexes and end, and the other segments' max timestamps. Returns null on success.
- * Returns the offset from which the log must be recovered instead if it does not end at the recovery point, if the epoch cache
- * disagrees with the last batch, or if the replay meets damage (B3).
+ * Loads a cleanly closed log: the last segment's indexes and end, and the other segments' max timestamps. Returns null on
+ * success. Returns the offset from which the log must be recovered instead if it does not end at the recovery point, if the epoch
+ * cache disagrees with the last batch, or if the replay meets damage (B3).
  */
 async function loadCleanly({ options, segments, epochs, replay, report }: LoadingLog): Promise<Offset | null> {
   const { context, recoveryPoint, clock } = options;
@@ -181,7 +181,7 @@ function findStart(log: LoadingLog): void {
   segments.startOffset = startOffset;
 }
 
-/** Reports a log that ends below its recovery point, and prepares the salvage of synced records. Returns whether one is needed. */
+/** Reports a log that ends below its recovery point, and prepares a salvage. Returns whether one is needed. */
 function checkEnd({ options, segments, synced, report }: LoadingLog): boolean {
   const { fs, directory } = options.context;
   const { endOffset } = segments;

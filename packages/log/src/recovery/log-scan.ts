@@ -1,9 +1,9 @@
 /**
- * Scans a log with CRC checks after a crash, and finds where its valid batches end (B2, B3). `cut-log.ts` deals with the rest. The
- * scan also rebuilds indexes, epochs, producer state and aborted transactions (B4–B6).
+ * Scans a log with CRC checks after a crash, and finds where its valid batches end (B2, B3). `cut-log.ts` deals with the rest.
+ * The scan also rebuilds indexes, epochs, producer state and aborted transactions (B4–B6).
  *
- * State is never rebuilt past damage. If the replay of producer state meets a damaged batch in an earlier segment, the scan starts
- * at that segment instead.
+ * State is never rebuilt past damage. If the replay of producer state meets a damaged batch in an earlier segment, the scan
+ * starts at that segment instead.
  */
 import { expectDefined, sometimes, type BytePosition, type LeaderEpoch, type Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLeaderEpoch } from '@jackdaw/protocol';

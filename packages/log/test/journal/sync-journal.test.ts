@@ -117,7 +117,11 @@ test('B1, B2: every log keeps its durable records after a power loss or a kill a
   const runs = [];
   for (let seed = 0; seed < 120; seed++) runs.push(await crashAndCheck(seed, seed % 3 === 0 ? 'processOnly' : 'random'));
   assert.ok(runs.filter(({ hadJournal }) => hadJournal).length > 80);
-  // A few false reports are expected: a last-moment truncation or the bytes after a torn write can look like lost data.
+  assert.ok(
+    runs.every(({ damaged }, seed) => seed % 3 !== 0 || damaged === 0),
+    'a kill is never taken for damage',
+  );
+  // A few false reports are expected after a power loss, because the bytes after a torn write can look like lost data.
   const damaged = runs.reduce((sum, run) => sum + run.damaged, 0);
   assert.ok(damaged < (runs.length * count) / 30, `${damaged} logs are called damaged`);
 });

@@ -96,7 +96,7 @@ const losses = {
 for (const [how, lose] of Object.entries(losses)) {
   for (const stop of ['clean', 'crash'] as const) {
     for (const mayHaveGaps of [false, true]) {
-      test(`a segment is ${how}: a sole replica keeps the others (${stop}, Kafka may have compacted it: ${mayHaveGaps})`, async () => {
+      test(`a segment is ${how}: a sole replica keeps the others (${stop}, Kafka's: ${mayHaveGaps})`, async () => {
         for (const [base, committed] of [
           [0, [6, 10]],
           [6, [2, 10]],
@@ -115,7 +115,7 @@ for (const [how, lose] of Object.entries(losses)) {
   }
 }
 
-test('a segment emptied along with its indexes is reported, unless Kafka may have done it and it had no abort marker', async () => {
+test('a segment emptied with its indexes is reported, in a log from Kafka only if it had an abort marker', async () => {
   for (const [base, mayHaveGaps] of [
     [6, false],
     [3, true],

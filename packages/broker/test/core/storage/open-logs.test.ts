@@ -2,20 +2,23 @@
 import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { defaultLogConfig, MemoryFs, type LogManager } from '@jackdaw/log';
+import { ManualClock, Prng } from '@jackdaw/base';
+import { defaultLogConfig, MemoryFs, type Fs, type LogManager } from '@jackdaw/log';
 import { encodeBatch } from '@jackdaw/protocol';
 import { loadConfig } from '../../../src/load-config.ts';
 import { systemPlatform } from '../../../src/runtime/platform/system-platform.ts';
 import { openLogs } from '../../../src/core/storage/open-logs.ts';
+import { RecentDamage } from '../../../src/core/storage/recent-damage.ts';
+import { saveLastRegistration } from '../../../src/core/quorum/last-registration.ts';
 
 const [one, two] = [resolve('/one'), resolve('/two')];
 
 function open(
-  fs: MemoryFs,
+  fs: Fs,
   errors: object[] = [],
-  { logDirs = [one, two], warnings = [] as object[] } = {},
+  { logDirs = [one, two], warnings = [] as object[], sets = [] as string[], damage = new RecentDamage(new ManualClock()) } = {},
 ): Promise<LogManager> {
-  const loaded = loadConfig({ env: {}, sets: [`log.dirs=${logDirs.join(',')}`, `metadata.log.dir=${two}`] });
+  const loaded = loadConfig({ env: {}, sets: [`log.dirs=${logDirs.join(',')}`, `metadata.log.dir=${two}`, ...sets] });
   if (!loaded.ok) assert.fail(loaded.errors.join('\n'));
   const ignore = (): void => undefined;
   return openLogs(loaded.config, {
@@ -26,6 +29,7 @@ function open(
       warnRateLimited: ignore,
       error: (_error, _message, fields = {}) => void errors.push(fields),
     },
+    damage,
     onDurable: ignore,
     onCorrupt: ignore,
     onSynced: ignore,
@@ -92,4 +96,53 @@ test("a warning about a partition's corrupt file names the topic and the partiti
   const warnings: object[] = [];
   await (await open(fs, [], { warnings })).shutdown({ brokerEpoch: 1 });
   assert.deepEqual(warnings, [{ topic: 'orders', partition: 1, file }]);
+});
+
+const compacting = { logDirs: [two], sets: ['log.cleanup.policy=compact'] };
+
+/** Returns a disk on which the power failed as the topic's partition 0 rolled at offset 5, with its end only in the journal. */
+async function cutAtRoll(topicName: string): Promise<MemoryFs> {
+  const fs = new MemoryFs();
+  const manager = await open(fs.mount(), [], compacting);
+  const keys = [0, 1].map((partition) => ({ topicName, topicId: 'AAAAAAAAAAAAAAAAAAAAZA', partition }));
+  const logs = await Promise.all(keys.map((key) => manager.getOrCreate(key, defaultLogConfig)));
+  for (let baseOffset = 0; baseOffset < 5; baseOffset++) {
+    for (const log of logs)
+      log.appendAsFollower(encodeBatch({ records: [{ key: null, value: null }], baseOffset, leaderEpoch: 0 }));
+    await manager.directories[0]?.flusher.whenIdle();
+  }
+  fs.crash('loseUnsynced', new Prng(1));
+  fs.close(fs.open(join(two, `${topicName}-0`, '00000000000000000005.log'), 'write'));
+  return fs;
+}
+
+test('B1: a power cut at a roll loses nothing if compaction is the default, in the offsets topic or any other', async () => {
+  for (const topicName of ['orders', '__consumer_offsets']) {
+    const fs = await cutAtRoll(topicName);
+    if (topicName !== 'orders') saveLastRegistration(fs, [two], { incarnationIds: [], durability: 'fsync' });
+    const manager = await open(fs.mount(), [], compacting);
+    const log = manager.get(topicName, 0) ?? assert.fail();
+    for (let fetchOffset = 0; fetchOffset < 5; fetchOffset++) {
+      const read = await log.read({ fetchOffset, maxOffset: 5, maxBytes: 1, minOneBatch: true });
+      assert.equal(read.kind === 'data' && read.nextOffset, fetchOffset + 1);
+    }
+    assert.equal(manager.damagedLogs, 0);
+    assert.deepEqual([log.config.isCompact, log.config.isDelete], [false, false]);
+    await manager.shutdown({ brokerEpoch: 1 });
+  }
+});
+
+test('B1: a withheld partition is logged, and stays in the health report', async () => {
+  // No Jackdaw broker has registered here, so recovery takes the gap in the offsets topic for the work of Kafka's log cleaner.
+  const fs = await cutAtRoll('__consumer_offsets');
+  const clock = new ManualClock();
+  const damage = new RecentDamage(clock);
+  const errors: object[] = [];
+  const manager = await open(fs.mount(), errors, { logDirs: [two], damage });
+  assert.deepEqual(errors, [{ directory: join(two, '__consumer_offsets-0') }]);
+  clock.advance(7_200_000);
+  const summaries = (isAllowed: boolean) =>
+    damage.summaries({ mayName: () => isAllowed, isInSync: () => false }).map(({ outcome, names }) => [outcome, names]);
+  assert.deepEqual([summaries(true), summaries(false)], [[['offline', ['__consumer_offsets-0']]], [['offline', []]]]);
+  await manager.shutdown({ brokerEpoch: 1 });
 });
