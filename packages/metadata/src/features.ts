@@ -52,6 +52,9 @@ export const jackdawLevels = {
   since090: 8,
 } as const;
 
+/** The lowest `jackdaw.version` that this build can run. Its controller raises a lower one (controller/bootstrap.ts). */
+export const minJackdawLevel = 7;
+
 /** Features and levels that this build can run; a broker sends them when it registers. */
 export const supportedFeatures: readonly BrokerFeature[] = [
   // Kafka's levels: 7 is 3.3-IV3, its oldest; 33 is 4.4-IV2.
@@ -63,7 +66,7 @@ export const supportedFeatures: readonly BrokerFeature[] = [
   { name: streamsVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: 'eligible.leader.replicas.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: kraftVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
-  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since090 },
+  { name: jackdawVersionFeature, minSupportedVersion: minJackdawLevel, maxSupportedVersion: jackdawLevels.since090 },
 ];
 
 /** A broker that has a store for tiered topics adds this to the features in its registration. It is never finalized. */
@@ -86,6 +89,11 @@ export const oldFeatures: ReadonlySet<string> = new Set([metadataVersionFeature,
 /** Returns the cluster's finalized `jackdaw.version` level. */
 export function jackdawLevel(image: Pick<ImageContents, 'features'>): number {
   return image.features.get(jackdawVersionFeature) ?? jackdawLevels.none;
+}
+
+/** Whether an earlier release wrote this metadata, and the level has yet to be raised. False before a cluster's first records. */
+export function isBelowMinLevel(image: Pick<ImageContents, 'features' | 'clusterId'>): boolean {
+  return image.clusterId !== null && jackdawLevel(image) < minJackdawLevel;
 }
 
 /** Whether broker registrations record the machine. */

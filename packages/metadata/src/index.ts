@@ -26,11 +26,13 @@ export { finalizedFeatures } from './describe/finalized-features.ts';
 export {
   hasTierCapability,
   tierCapability,
+  isBelowMinLevel,
   jackdawLevel,
   jackdawLevels,
   jackdawVersionFeature,
   kraftVersionFeature,
   metadataVersionFeature,
+  minJackdawLevel,
   reasonNotSupported,
   groupVersionFeature,
   shareVersionFeature,

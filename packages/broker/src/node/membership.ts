@@ -2,7 +2,6 @@
  * This process's cluster membership: its registration, the check that no other process has its node id, and how both affect
  * /health/ready.
  */
-import { supportsMachines } from '@jackdaw/metadata';
 import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
 import { addressText } from '../runtime/config/endpoints.ts';
@@ -82,11 +81,6 @@ export class Membership {
       directories,
       onRegistered,
       onUnfenced,
-      unregisteredMachine: () => {
-        const { image } = core.metadata;
-        const isMissing = supportsMachines(image) && image.brokers.get(config.nodeId)?.machine === null;
-        return isMissing ? { machine: config.machine, instance: config.instance } : null;
-      },
       unreachedBrokers: () => this.#peers.unreached,
       sickness: this.#options.sickness,
       recovery: this.#options.recovery,

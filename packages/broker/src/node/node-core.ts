@@ -4,7 +4,7 @@
  */
 import { Prng, type NodeId } from '@jackdaw/base';
 import { makeDirectoryDurable, StorageError, type DamagedFile } from '@jackdaw/log';
-import { jackdawLevel, jackdawLevels, kraftVersionFeature } from '@jackdaw/metadata';
+import { isBelowMinLevel, kraftVersionFeature } from '@jackdaw/metadata';
 import type { SoftState } from '@jackdaw/raft';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
 import { addressText, parseAddress } from '../runtime/config/endpoints.ts';
@@ -15,6 +15,7 @@ import { ControllerService } from '../core/quorum/controller-service.ts';
 import { describeQuorum } from '../core/quorum/describe-quorum.ts';
 import { ExpectedBrokers } from '../core/quorum/expected-brokers.ts';
 import { MetadataState } from '../core/quorum/metadata-state.ts';
+import { MinLevelWatch } from '../core/quorum/min-level-watch.ts';
 import {
   describeWaitForMetadata,
   describeWaitToJoin,
@@ -27,6 +28,7 @@ import {
   otherClusterProblem,
   quorumDirectory,
 } from '../core/quorum/missing-metadata.ts';
+import { findOlderNodes, OlderNodesError } from '../core/quorum/older-nodes.ts';
 import { QuorumDriver } from '../core/quorum/quorum-driver.ts';
 import { QuorumMembers } from '../core/quorum/quorum-members.ts';
 import { loadProducerIdFloor } from '../core/quorum/producer-id-floor.ts';
@@ -115,6 +117,7 @@ export class NodeCore {
   readonly controllerService: ControllerService;
   readonly #options: NodeCoreOptions;
   readonly #logVerification: LogVerification;
+  readonly #minLevelWatch: MinLevelWatch;
   /** The advertised address from the configuration. Null until the port is bound. */
   #endpoint: VoterEndpoint | null = null;
   /** When the last known quorum leader was lost. Null while there is a leader, and before the first one. */
@@ -141,6 +144,12 @@ export class NodeCore {
       options.log.warn(voter, `voter ${peer} of ${list} is not reached at ${address}`);
     });
     this.transport = this.#createTransport();
+    this.#minLevelWatch = new MinLevelWatch({
+      timers: options.platform.scheduler,
+      image: () => this.metadata.image,
+      findObstacle: () => this.#findObstacleToRaise(),
+      onWaiting: (problem) => options.log.warnRateLimited({}, problem),
+    });
     if (this.quorum.voters !== null) this.members.onVoters(this.quorum.voters);
   }
 
@@ -205,6 +214,7 @@ export class NodeCore {
       localIncarnationId: config.roles.broker ? incarnationId : null,
       quorum: () => this.quorum,
       clusterId,
+      mayRaiseLevel: () => this.#mayRaiseLevel(),
       onActive: (isActive) => this.#onActive(isActive),
       onEvent: (event) => {
         if (event.type === 'broker-fenced' && event.reason === 'session-expired') this.counts.timedOutHeartbeats++;
@@ -217,6 +227,21 @@ export class NodeCore {
         log.error(error, 'controller failed');
       },
     });
+  }
+
+  /** Stops this node if an earlier release is running, so that one of its nodes can lead the quorum. */
+  async #mayRaiseLevel(): Promise<boolean> {
+    const obstacle = await this.#findObstacleToRaise();
+    if (obstacle !== null) this.#options.onFatal(obstacle);
+    return obstacle === null;
+  }
+
+  async #findObstacleToRaise(): Promise<OlderNodesError | null> {
+    const { config, platform } = this.#options;
+    const nodes = await findOlderNodes(platform.rpc, { config, image: this.metadata.image, voters: this.quorum.voters });
+    // Another controller may have raised the level during the pings.
+    const { image } = this.metadata;
+    return nodes.length > 0 && isBelowMinLevel(image) ? new OlderNodesError(image, nodes) : null;
   }
 
   #createQuorum(store: RaftStore, prng: Prng): QuorumDriver {
@@ -339,7 +364,7 @@ export class NodeCore {
       timers: platform.scheduler,
       nodeId: config.nodeId,
       ownAddress: () => (this.endpoint === null ? '' : addressText(this.endpoint)),
-      incarnationId: () => (jackdawLevel(this.metadata.image) >= jackdawLevels.guarded ? incarnationId : null),
+      incarnationId: () => incarnationId,
       clusterId: () => clusterId,
       registeredAt: (id) => rpcAddressOf(this.metadata.image, id, config.controllerListener.name) ?? null,
       onMessage: (message) => {
@@ -420,14 +445,14 @@ export class NodeCore {
     return new NodeCore(options, { store, minProducerId, logVerification });
   }
 
-  /** Explains the wait if this node has lost some or all of its metadata and has yet to catch up. Null otherwise. */
+  /** Explains the wait if this node has yet to regain lost metadata, or if the feature level is too low. Null otherwise. */
   get missingMetadata(): string | null {
     const { hasLogs, config, platform } = this.#options;
     const { voters, lastIndex } = this.quorum.status;
     if (this.#logVerification.isPending) return describeUnverifiedLog(quorumDirectory(config), voters.length);
     if (lastIndex === 0 && hasRejoined(platform.fs, config)) return describeWaitToRejoin(config);
     if (config.mustJoin === true && lastIndex === 0) return describeWaitToJoin(config);
-    return hasLogs && lastIndex === 0 ? describeWaitForMetadata(config) : null;
+    return hasLogs && lastIndex === 0 ? describeWaitForMetadata(config) : this.#minLevelWatch.problem;
   }
 
   /** The voters that do not count toward a majority, because their disk was replaced and they have not been readmitted yet. */
@@ -447,6 +472,7 @@ export class NodeCore {
     this.members.start({ quorum: this.quorum, transport: this.transport, view: this.#options.quorumView });
     this.transport.start();
     this.quorum.start(this.transport);
+    this.#minLevelWatch.start();
     this.metadata.subscribe((delta, image) => {
       if (!delta.changedFeatures.has(kraftVersionFeature) || (image.features.get(kraftVersionFeature) ?? 0) < 1) return;
       this.quorum.keepVotersInLog(this.members.endpointsOfConfigured());
@@ -455,6 +481,7 @@ export class NodeCore {
 
   async close(): Promise<void> {
     this.members.close();
+    this.#minLevelWatch.close();
     this.controllerDriver.close();
     this.controllerService.close();
     this.transport.close();

@@ -20,6 +20,7 @@ import type { NodeEnvironment } from './environment.ts';
 import { NodeCore } from './node-core.ts';
 import { LocalRegistration } from './local-registration.ts';
 import { guardOrigin } from './restore-guard.ts';
+import { expectNoIncompatibleNodes, markWhenMinLevelReached } from './upgrade-guard.ts';
 
 export interface NodeStorage {
   readonly logManager: LogManager;
@@ -37,6 +38,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
   expectNoMissedRestore(platform.fs, config);
   expectNotSuperseded(platform.fs, config);
   makeRoomToStart(environment);
+  await expectNoIncompatibleNodes(environment);
   const logManager = await openLogs(config, {
     platform,
     log,
@@ -65,6 +67,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
     opening = openCore(environment, logManager);
     const core = await Promise.race([opening, hasFailed]);
     attachFence(environment, core, logManager);
+    markWhenMinLevelReached(environment, core.metadata);
     const onDamage = (): void => forgetLastRegistration(platform.fs, config.logDirs);
     await removeImpossibleEpochs(logManager, { metadata: core.quorum.storage, onDamage });
     // This comes last, so that a saved registration proves that the database has existed (quorum/missing-metadata.ts).

@@ -25,7 +25,10 @@ function responseFor(version: number, target: { clusterId?: string | null; nodeI
 
 test('v3 omits features with a minimum level of 0, which Java clients 3.3 to 3.7 cannot parse', () => {
   const names = responseFor(3).supportedFeatures.map(({ name, minVersion }) => [name, minVersion]);
-  assert.deepEqual(names, [['metadata.version', 7]]);
+  assert.deepEqual(names, [
+    ['metadata.version', 7],
+    ['jackdaw.version', 7],
+  ]);
 });
 
 test('v4 and later report all features with their supported levels', () => {

@@ -9,7 +9,7 @@ export const idTaken = 'NODE_ID_TAKEN';
 
 /** Converts disk failures and node id conflicts into a CommandError, so that they are not reported as bugs. */
 export function explainFatal(error: unknown, config: BrokerConfig): unknown {
-  const explained = ['StorageError', 'SupersededError', 'NotRestoredError'];
+  const explained = ['StorageError', 'SupersededError', 'NotRestoredError', 'OlderNodesError'];
   if (error instanceof Error && explained.includes(error.name)) return explainStart(error, config);
   if (error instanceof Error && error.name === 'NodeIdTakenError') {
     return new CommandError(idTaken, error.message, { hint: 'remedy' in error ? String(error.remedy) : '', cause: error });
@@ -54,6 +54,8 @@ export function explainStart(error: unknown, config: BrokerConfig): unknown {
     return new CommandError('QUORUM_RECOVERED', error.message, { hint: String(error.remedy), cause: error });
   if (error.name === 'NotRestoredError' && 'remedy' in error)
     return new CommandError('NOT_RESTORED', error.message, { hint: String(error.remedy), cause: error });
+  if (error.name === 'OlderNodesError' && 'remedy' in error)
+    return new CommandError('EARLIER_RELEASE', error.message, { hint: String(error.remedy), cause: error });
   if (error.name === 'BackupError' && 'code' in error && 'remedy' in error)
     return new CommandError(String(error.code), error.message, { hint: String(error.remedy), cause: error });
   const code = 'code' in error ? String(error.code) : '';

@@ -1,19 +1,20 @@
 /**
  * The first records of a new cluster: feature levels, the cluster's id, the cluster-wide `min.insync.replicas` that
  * eligible leader replicas need (Kafka's `ActivationRecordsGenerator` and `maybeGenerateElrSafetyRecords`), and its first users.
+ * In a cluster of an earlier release, the first record raises `jackdaw.version` to the minimum.
  */
 
 import { buggify } from '@jackdaw/base';
-import { kraftVersionFeature, supportedFeatures } from '../features.ts';
+import { isBelowMinLevel, jackdawVersionFeature, kraftVersionFeature, minJackdawLevel, supportedFeatures } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { clusterIdConfig, configResourceTypes, type MetadataRecord } from '../records.ts';
 import { controllerConfigView } from './effective-config.ts';
 import type { ControllerContext } from './operation.ts';
 import { missingTierRecords } from './tiers.ts';
 
-/** Returns the initial records for an empty image. An initialized cluster needs none, unless it has just been restored. */
+/** Returns a new controller's first records. An initialized cluster needs none, unless it has just been upgraded or restored. */
 export function bootstrapRecords(image: MetadataImage, clusterId: string, context: ControllerContext): MetadataRecord[] {
-  if (image.clusterId !== null) return missingTierRecords(image, context);
+  if (image.clusterId !== null) return [...minLevelRecords(image), ...missingTierRecords(image, context)];
   // Simulates a cluster created by 0.1.0 whose feature level has not been raised yet.
   const isVotersFixed = buggify('controller: the voters of a new cluster stay those of the configuration');
   const features = supportedFeatures.flatMap(({ name, maxSupportedVersion }): MetadataRecord[] => {
@@ -30,4 +31,14 @@ export function bootstrapRecords(image: MetadataImage, clusterId: string, contex
     { type: 'config', ...clusterWide, name: 'min.insync.replicas', value: minIsr },
     ...(context.settings.firstRecords ?? []),
   ];
+}
+
+/**
+ * Raises `jackdaw.version` to the minimum. The broker activates a controller at a lower level only if no earlier release is
+ * running, so the stale registrations of such brokers are ignored. Kafka's features remain the operator's choice.
+ *
+ * The import of bootstrap users must stay open (access/first-users.ts): below level 2, they exist only in the config files.
+ */
+function minLevelRecords(image: MetadataImage): MetadataRecord[] {
+  return isBelowMinLevel(image) ? [{ type: 'featureLevel', name: jackdawVersionFeature, featureLevel: minJackdawLevel }] : [];
 }

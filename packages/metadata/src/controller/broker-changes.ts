@@ -8,10 +8,11 @@
 
 import { sometimes } from '@jackdaw/base';
 import type { NodeId } from '@jackdaw/base';
+import { jackdawVersionFeature, minJackdawLevel } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { BrokerRegistration } from '../image-parts.ts';
 import { directoryOf, type PartitionRegistration } from '../partition-registration.ts';
-import { brokerRegistrationChange, noLeader } from '../records.ts';
+import { brokerRegistrationChange, noLeader, type BrokerFeature } from '../records.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { Decision } from './decision.ts';
 import type { FencingReason } from './events.ts';
@@ -24,9 +25,17 @@ export function checkBrokerEpoch(image: MetadataImage, brokerId: NodeId, brokerE
   if (registered === undefined) {
     return apiError('STALE_BROKER_EPOCH', `No broker registration found for broker id ${brokerId}`);
   }
+  // A broker of an earlier release that was paused or cut off while the level was raised automatically must not serve again.
+  if (!registered.features.some(supportsMinLevel)) {
+    return apiError('STALE_BROKER_EPOCH', `Broker ${brokerId} does not support ${jackdawVersionFeature} ${minJackdawLevel}`);
+  }
   if (registered.brokerEpoch === brokerEpoch) return null;
   sometimes('controller: request of an old broker epoch rejected');
   return apiError('STALE_BROKER_EPOCH', `Expected broker epoch ${registered.brokerEpoch}, but got broker epoch ${brokerEpoch}`);
+}
+
+function supportsMinLevel({ name, maxSupportedVersion }: BrokerFeature): boolean {
+  return name === jackdawVersionFeature && maxSupportedVersion >= minJackdawLevel;
 }
 
 export function isLeadingAny(image: MetadataImage, brokerId: NodeId): boolean {

@@ -9,12 +9,11 @@
 
 import { sometimes } from '@jackdaw/base';
 import type { BrokerRegistrationRequest, BrokerRegistrationResponseDraft } from '@jackdaw/protocol';
-import { jackdawLevel, jackdawLevels, metadataVersionFeature, supportsMachines } from '../features.ts';
+import { metadataVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { BrokerRegistration } from '../image-parts.ts';
 import { isReservedDirectory } from '../partition-registration.ts';
 import type { BrokerFeature } from '../records.ts';
-import { unknownMachine } from '../topology.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { balanceSettings, fillKey, listedRecord } from './balance-settings.ts';
 import { changesAfterShutdown, cleanUpAfterShutdown } from './broker-changes.ts';
@@ -49,7 +48,6 @@ export function brokerRegistration(
     context.heartbeats.remove(request.brokerId);
     context.sickBrokers.onRestart(request.brokerId, context.nowMs);
   }
-  const { machine, instance } = supportsMachines(image) ? request : unknownMachine;
   decision.push({
     type: 'registerBroker',
     brokerId: request.brokerId,
@@ -59,8 +57,8 @@ export function brokerRegistration(
     endPoints: request.listeners,
     features: request.features,
     rack: request.rack,
-    machine,
-    instance,
+    machine: request.machine,
+    instance: request.instance,
     fenced: isAmendment ? existing.fenced : true,
     inControlledShutdown: isAmendment && existing.inControlledShutdown,
     logDirs: request.logDirs,
@@ -98,7 +96,7 @@ function checkRegistration(
 
 /** Adds a new broker to the balancer's fill list if the cluster already has topics. */
 function addToFillList(image: MetadataImage, decision: Decision, brokerId: number): void {
-  const isBalancing = jackdawLevel(image) >= jackdawLevels.elasticAndSecure && balanceSettings(decision.view).mode !== 'off';
+  const isBalancing = balanceSettings(decision.view).mode !== 'off';
   const record = isBalancing && image.topicsById.size > 0 ? listedRecord(image, fillKey, [brokerId]) : null;
   if (record !== null) decision.push(record);
 }

@@ -81,13 +81,13 @@ export function tierRecordsOf(
 
 /**
  * Chooses the folder of a restored cluster, and starts a generation for each of its tiered topics. Both are random, because all
- * restores of one point have the same cluster id, topic ids and metadata offset, and may share a store. Below `jackdaw.version` 4
- * the folder is the cluster id, where 0.4.0 expects it.
+ * restores of one point have the same cluster id, topic ids and metadata offset, and may share a store. A cluster that 0.4.0 has
+ * restored and tiered keeps the folder that is named after its cluster id.
  */
 export function missingTierRecords(image: MetadataImage, { prng }: ControllerContext): MetadataRecord[] {
   const records: MetadataRecord[] = [];
   const isFolderUnused = image.tierFolder === null && image.tiers.isEmpty;
-  if (isFolderUnused && jackdawLevel(image) >= jackdawLevels.since050 && brokersAwaitingRestore(image).length > 0) {
+  if (isFolderUnused && brokersAwaitingRestore(image).length > 0) {
     const value = `${image.clusterId}-${prng.uint32().toString(16).padStart(8, '0')}`;
     records.push({ type: 'config', resourceType: configResourceTypes.broker, resourceName: '', name: tierFolderConfig, value });
   }

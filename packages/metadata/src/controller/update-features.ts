@@ -7,16 +7,12 @@
 
 import { sometimes, type ValidationError } from '@jackdaw/base';
 import type { UpdateFeaturesRequest, UpdateFeaturesResponseDraft } from '@jackdaw/protocol';
-import { firstUsersEndRecord } from '../access/first-users.ts';
 import { finalizedFeatures } from '../describe/finalized-features.ts';
 import {
-  jackdawLevel,
-  jackdawLevels,
   jackdawVersionFeature,
   kraftVersionFeature,
   metadataVersionFeature,
   reasonNotSupported,
-  requiredJackdawLevel,
   supportedFeatures,
 } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
@@ -30,8 +26,6 @@ type FeatureUpdate = Pick<UpdateFeaturesRequest['featureUpdates'][number], 'feat
 const upgrade = 1;
 const safeDowngrade = 2;
 const unsafeDowngrade = 3;
-/** The security protocol ids of SASL_PLAINTEXT and SASL_SSL. */
-const saslProtocols: ReadonlySet<number> = new Set([2, 3]);
 
 export function updateFeatures(
   image: MetadataImage,
@@ -39,18 +33,16 @@ export function updateFeatures(
   context: ControllerContext,
 ): OperationResult<Response> {
   const decision = new Decision(image, context);
-  const requested = new Map(request.featureUpdates.map(({ feature, maxVersionLevel }) => [feature, maxVersionLevel]));
   const levels = finalizedFeatures(image);
   for (const update of request.featureUpdates) {
     const { feature: name, maxVersionLevel: level } = update;
-    const reason = validateUpdate(image, update, levels.get(name) ?? 0, requested);
+    const reason = validateUpdate(image, update, levels.get(name) ?? 0);
     if (reason !== null)
       return { records: [], response: failedUpdateFeatures(invalidUpdate(name, level, reason), request), events: [] };
     if (image.features.get(name) === level) continue;
     decision.push({ type: 'featureLevel', name, featureLevel: level });
     decision.events.push({ type: 'feature-level-changed', feature: name, newLevel: level, previousLevel: levels.get(name) ?? 0 });
     if (level > (levels.get(name) ?? 0)) sometimes('controller: feature level raised');
-    if (name === jackdawVersionFeature && closesUserImport(image, level)) decision.push(firstUsersEndRecord(context.nextIndex));
   }
   const response = { throttleTimeMs: 0, errorCode: 0, errorMessage: null, results: resultsOf(request, apiError('NONE')) };
   return request.validateOnly ? { records: [], response, events: [] } : decision.result(response);
@@ -59,18 +51,6 @@ export function updateFeatures(
 export function failedUpdateFeatures(error: ApiError, request: UpdateFeaturesRequest): Response {
   const errorMessage = `The update failed for all features since the following feature had an error: ${error.errorMessage}`;
   return { throttleTimeMs: 0, ...apiErrorOf(error, errorMessage), results: resultsOf(request, error) };
-}
-
-/**
- * Whether this upgrade closes the import of bootstrap users. Below the `guarded` level, each broker authenticates the users in
- * its own config; on upgrade, those of all running brokers are imported. A cluster without SASL listeners can still import
- * users when it is secured later.
- */
-function closesUserImport(image: MetadataImage, level: number): boolean {
-  if (jackdawLevel(image) >= jackdawLevels.guarded || level < jackdawLevels.guarded) return false;
-  return [...image.brokers.values()].some(({ endPoints }) => {
-    return endPoints.some(({ securityProtocol }) => saslProtocols.has(securityProtocol));
-  });
 }
 
 /** Builds Kafka's error for an invalid feature level. */
@@ -91,7 +71,6 @@ function validateUpdate(
   image: MetadataImage,
   { feature: name, maxVersionLevel: level, upgradeType }: FeatureUpdate,
   current: number,
-  requested: ReadonlyMap<string, number>,
 ): ValidationError | null {
   if (![upgrade, safeDowngrade, unsafeDowngrade].includes(upgradeType)) {
     return 'The controller does not support the given upgrade type.';
@@ -108,9 +87,7 @@ function validateUpdate(
   }
   if (name === kraftVersionFeature && level < current) return "Can't downgrade the version of this feature.";
   if (name === metadataVersionFeature && level === 0) return 'This feature cannot be disabled.';
-  const targetJackdawLevel = requested.get(jackdawVersionFeature) ?? jackdawLevel(image);
-  const required = requiredJackdawLevel(name);
-  return level > 0 && targetJackdawLevel < required ? `It needs ${jackdawVersionFeature} ${required} or higher.` : null;
+  return null;
 }
 
 function checkNodeSupport(image: MetadataImage, name: string, level: number): ValidationError | null {

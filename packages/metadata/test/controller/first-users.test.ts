@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey, ErrorCode, registerFirstUsersKey, type RegisterFirstUsersResponse } from '@jackdaw/protocol';
-import { decodeSnapshot, encodeSnapshot, jackdawVersionFeature } from '../../src/index.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../src/index.ts';
 import { testUuid, TestController } from '../fixtures.ts';
 
 const saslListener = [{ name: 'SASL_SSL', host: 'host', port: 9092, securityProtocol: 3 }];
@@ -41,20 +41,6 @@ function restart(cluster: TestController, brokerId: number): void {
   cluster.nowMs += 60_000;
   cluster.tick();
   cluster.startBroker(brokerId, { incarnationId: testUuid('J', cluster.nowMs), listeners: saslListener });
-}
-
-/** Returns a cluster created by release 0.2.0, whose brokers have SASL listeners. */
-function clusterOf020(brokerIds: readonly number[]): TestController {
-  const cluster = TestController.withBrokers([]);
-  cluster.committed.replay({ type: 'featureLevel', name: jackdawVersionFeature, featureLevel: 1 });
-  cluster.failOver();
-  for (const brokerId of brokerIds) cluster.startBroker(brokerId, { listeners: saslListener });
-  return cluster;
-}
-
-function raiseLevel(cluster: TestController): void {
-  const featureUpdates = [{ feature: jackdawVersionFeature, maxVersionLevel: 2, allowDowngrade: false, upgradeType: 1 }];
-  cluster.handle(ApiKey.UpdateFeatures, { timeoutMs: 1_000, featureUpdates, validateOnly: false }, 2);
 }
 
 test('only brokers running at the time of the first import can add bootstrap users', () => {
@@ -114,21 +100,11 @@ test('an import that was lost in a failover can be repeated', () => {
   assert.deepEqual(passwords(cluster), { admin: 'first' });
 });
 
-test('in a 0.2.0 cluster, only brokers running during the feature upgrade can import users', () => {
-  const cluster = clusterOf020([1, 2, 3]);
-  assert.equal(importUsers(cluster, 1, { admin: 'first' }), ErrorCode.UNSUPPORTED_VERSION);
-  raiseLevel(cluster);
-  restart(cluster, 3);
-  importUsers(cluster, 3, { mallory: 'old' });
-  importUsers(cluster, 1, { admin: 'first' });
-  importUsers(cluster, 2, { admin: 'second', bob: 'his' });
-  assert.deepEqual(passwords(cluster), { admin: 'first', bob: 'his' });
-});
-
-test('a 0.2.0 cluster without SASL listeners can import users when it is secured later', () => {
-  const cluster = clusterOf020([]);
-  cluster.startBroker(1);
-  raiseLevel(cluster);
+test('the users in the config of a 0.2.0 cluster can be imported after its level was raised automatically', () => {
+  const cluster = TestController.withBrokers([]);
+  cluster.startBroker(1, { listeners: saslListener });
+  cluster.useLevel(1);
+  cluster.bootstrap();
   restart(cluster, 1);
   importUsers(cluster, 1, { admin: 'first' });
   assert.deepEqual(passwords(cluster), { admin: 'first' });

@@ -1,4 +1,4 @@
-/** Tests how the controller records a broker's machine, and that it records none below `jackdaw.version` 3. */
+/** Tests how the controller records a broker's machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey } from '@jackdaw/protocol';
@@ -17,21 +17,6 @@ test('a registered machine survives fencing and a snapshot', () => {
   cluster.startBroker(1, location);
   cluster.heartbeat(1, { wantFence: true });
   assert.deepEqual(locationOf(decodeSnapshot(encodeSnapshot(cluster.image), { index: 9, term: 1 }), 1), location);
-});
-
-test('below level 3 no machine is recorded, and afterwards a heartbeat adds it once, without a new epoch', () => {
-  const cluster = TestController.withBrokers([]);
-  cluster.useLevel(2);
-  cluster.startBroker(1, location);
-  assert.deepEqual(cluster.heartbeat(1, location).records, []);
-  assert.deepEqual(locationOf(cluster.image, 1), { machine: null, instance: 1 });
-
-  const epoch = cluster.epochOf(1);
-  cluster.useLevel(3);
-  assert.deepEqual(cluster.heartbeat(1).records, []);
-  assert.equal(cluster.heartbeat(1, location).records.length, 1);
-  assert.deepEqual(cluster.heartbeat(1, location).records, []);
-  assert.deepEqual([locationOf(cluster.committed, 1), cluster.epochOf(1)], [location, epoch]);
 });
 
 test('new topics and added partitions are spread over the machines of one zone', () => {

@@ -2,14 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey, deadLetterTopicKey, dedupWindowKey, errorName, queueRoleKey } from '@jackdaw/protocol';
-import { configResourceTypes, jackdawVersionFeature, queueKindIn } from '../../src/index.ts';
+import { configResourceTypes, queueKindIn } from '../../src/index.ts';
 import { TestController } from '../fixtures.ts';
 
 const { topic: topicType, group: groupType } = configResourceTypes;
 
-function clusterAt(level: number) {
+function newCluster() {
   const controller = TestController.withBrokers([1]);
-  controller.useLevel(level);
   const send = (apiKey: number, resourceType: number, resourceName: string, changes: Record<string, string | null>) => {
     const configs = Object.entries(changes).map(([name, value]) => ({ name, value, configOperation: value === null ? 1 : 0 }));
     const { response } = controller.handle(apiKey, { resources: [{ resourceType, resourceName, configs }], validateOnly: false });
@@ -33,34 +32,31 @@ function clusterAt(level: number) {
 const mail = { 'dlq.mail': [], 'dlq.mail.redrive': [], 'mail.schedule': [], mail: [] };
 const mailRoles = ['dead-letters', 'redrive-log', 'schedule', 'jobs'];
 
-test('raising the level marks the topics whose unfinished jobs retention has kept, and no others', () => {
-  const { controller, create, alter, rolesOf, kindOf } = clusterAt(5);
+test('the controller marks the topics whose unfinished jobs retention has kept, and no others', () => {
+  const { controller, create, rolesOf, kindOf } = newCluster();
   create('mail', mail);
   create('hooks', { hooks: [[dedupWindowKey, '0']] });
   create('orders', { orders: [], 'dlq.orders': [] });
   controller.createTopic('events', [[1]], [[dedupWindowKey, '1000']]);
   controller.tick();
-  assert.deepEqual(rolesOf('mail'), [undefined]);
-  assert.equal(alter(topicType, 'mail', { [queueRoleKey]: 'jobs' }), 'UNSUPPORTED_VERSION');
-  const kinds = () => ['mail', 'hooks', 'orders', 'events'].map(kindOf);
-  assert.deepEqual(kinds(), ['queue', 'queue', 'lookalike', 'none']);
-  const featureUpdates = [{ feature: jackdawVersionFeature, maxVersionLevel: 6, upgradeType: 1 }];
-  controller.handle(ApiKey.UpdateFeatures, { featureUpdates, validateOnly: false });
   assert.deepEqual(rolesOf(...Object.keys(mail)), mailRoles);
   assert.deepEqual(rolesOf('hooks', 'orders', 'dlq.orders', 'events'), ['jobs', undefined, undefined, undefined]);
-  assert.deepEqual(kinds(), ['queue', 'queue', 'lookalike', 'none']);
+  assert.deepEqual(['mail', 'hooks', 'orders', 'events'].map(kindOf), ['queue', 'queue', 'lookalike', 'none']);
 });
 
-test('a new controller adds the marks that its predecessor did not commit', () => {
-  const { controller, create, rolesOf } = clusterAt(5);
+test('a new controller adds the marks that its predecessor or an earlier release did not commit', () => {
+  const { controller, create, rolesOf } = newCluster();
   create('mail', mail);
-  controller.useLevel(6);
+  for (const resourceName of Object.keys(mail))
+    controller.committed.replay({ type: 'config', resourceType: topicType, resourceName, name: queueRoleKey, value: null });
+  assert.deepEqual(rolesOf('mail'), [undefined]);
+  controller.failOver();
   controller.tick();
   assert.deepEqual(rolesOf(...Object.keys(mail)), mailRoles);
 });
 
 test('a queue stays one with another dead-letter topic and after an AlterConfigs, until its mark is deleted', () => {
-  const { controller, create, alter, replace, rolesOf, kindOf } = clusterAt(6);
+  const { controller, create, alter, replace, rolesOf, kindOf } = newCluster();
   create('mail', mail);
   assert.deepEqual(rolesOf(...Object.keys(mail)), mailRoles);
   controller.principal = 'User:alice';

@@ -11,7 +11,7 @@
  */
 import { buggify, sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
-import type { HealthReport, MachineInstance } from '@jackdaw/metadata';
+import { isBelowMinLevel, type HealthReport } from '@jackdaw/metadata';
 import {
   ErrorCode,
   errorName,
@@ -64,8 +64,6 @@ export interface BrokerLifecycleOptions {
   /** Returns the load for the next heartbeat. `withSizes` is set if the controller has asked for partition sizes. */
   readonly load: (withSizes: boolean) => LoadReport;
   readonly directories: () => DirectoryStates;
-  /** Returns the broker's machine if the controller could record it but has not, and otherwise null. */
-  readonly unregisteredMachine: () => MachineInstance | null;
   readonly uncommittedTails: () => BrokerHeartbeatRequest['uncommittedTails'];
   readonly busyPartitions: () => BrokerHeartbeatRequest['busyPartitions'];
   /** Returns the brokers that this one has not reached yet (peer-probe.ts). */
@@ -307,6 +305,8 @@ export class BrokerLifecycle {
   async #register(): Promise<void> {
     if (this.#phase === 'stopped') return;
     this.#phase = 'starting';
+    // Level 0 has no record, so the controller of an earlier release would accept this broker there.
+    if (isBelowMinLevel(this.#options.metadata.image)) return this.#retryRegistration();
     try {
       const timeoutMs = this.#options.sessionTimeoutMs / 2;
       const response = await this.#options.controller.call(
@@ -388,7 +388,8 @@ export class BrokerLifecycle {
           brokerId: this.#options.nodeId,
           brokerEpoch: this.#brokerEpoch,
           currentMetadataOffset: this.#options.metadata.image.appliedIndex,
-          wantFence: false,
+          // A broker that started without metadata has registered before it knew the level.
+          wantFence: isBelowMinLevel(this.#options.metadata.image),
           wantShutDown: this.#phase === 'shuttingDown',
           offlineLogDirs: [...states.offline],
           cordonedLogDirs: this.#isCaughtUp() ? [...states.cordoned] : null,
@@ -398,7 +399,6 @@ export class BrokerLifecycle {
           recoveryFlags: this.#options.recovery.flags(),
           logPositions: this.#requestedPositions.flatMap((partition) => this.#options.logPosition(partition) ?? []),
           ...this.#options.load(this.#wantsSizes),
-          ...this.#options.unregisteredMachine(),
           ...this.#options.sickness.report,
         },
         Math.max(this.#options.sessionTimeoutMs / 2, this.#options.heartbeatIntervalMs),

@@ -23,7 +23,13 @@ import {
   buggify,
   sometimes,
 } from '@jackdaw/base';
-import { ActiveController, type ControllerDecision, type ControllerEvent, type ControllerSettings } from '@jackdaw/metadata';
+import {
+  ActiveController,
+  isBelowMinLevel,
+  type ControllerDecision,
+  type ControllerEvent,
+  type ControllerSettings,
+} from '@jackdaw/metadata';
 import { apiDefinitions, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { SoftState } from '@jackdaw/raft';
 import { PauseWatch } from '../../runtime/time/pause-watch.ts';
@@ -45,6 +51,8 @@ export interface ControllerDriverOptions {
   readonly quorum: () => QuorumDriver;
   /** This node's own cluster id, proposed when the cluster has none yet. */
   readonly clusterId: string;
+  /** Asked before a controller activates below the minimum `jackdaw.version`, because its first decision raises the level. */
+  readonly mayRaiseLevel: () => Promise<boolean>;
   readonly onActive: (isActive: boolean) => void;
   readonly onEvent: (event: ControllerEvent) => void;
   /** Called when a new partition leader is committed, with the time since the old leader's stream broke. */
@@ -87,6 +95,8 @@ export class ControllerDriver {
   #lastCommitted: Promise<void> = Promise.resolve();
   /** The brokers whose heartbeat stream has broken. */
   readonly #broken = new Map<NodeId, BrokenStream>();
+  /** The last term in which `mayRaiseLevel` was asked, and its result so far. */
+  #raiseCheck = { term: 0, hasPassed: false };
   #isRebuilding = false;
   #isTickPlanned = false;
   #timer: Timer | null = null;
@@ -123,7 +133,19 @@ export class ControllerDriver {
     if (this.#active !== null || this.#isRebuilding || this.#isClosed) return;
     const { role, term } = quorum.status;
     if (role !== 'leader' || this.#options.metadata.image.appliedTerm !== term) return;
-    this.#activate(term);
+    if (!isBelowMinLevel(this.#options.metadata.image) || this.#hasPassedRaiseCheck(term)) this.#activate(term);
+  }
+
+  /** Starts the check once in each term. If it passes, the activation is retried. */
+  #hasPassedRaiseCheck(term: Term): boolean {
+    if (this.#raiseCheck.term === term) return this.#raiseCheck.hasPassed;
+    const check = { term, hasPassed: false };
+    this.#raiseCheck = check;
+    void this.#options.mayRaiseLevel().then((mayRaise) => {
+      check.hasPassed = mayRaise;
+      this.onApplied();
+    });
+    return false;
   }
 
   /**

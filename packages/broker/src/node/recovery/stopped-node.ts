@@ -9,7 +9,6 @@ import type { MetadataImage } from '@jackdaw/metadata';
 import { uuidBytes, uuidOf } from '@jackdaw/protocol';
 import { votingIds } from '@jackdaw/raft';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
-import { addressText } from '../../runtime/config/endpoints.ts';
 import { createLogger } from '../../runtime/logging/logger.ts';
 import { Loggers } from '../../runtime/logging/loggers.ts';
 import { BrokerLog } from '../../web/observability/broker-log.ts';
@@ -18,11 +17,10 @@ import { leadsAlone } from '../../core/quorum/foreign-quorum.ts';
 import { generationOf } from '../../core/quorum/generation.ts';
 import { withStoredIdentity } from '../../core/quorum/join-cluster.ts';
 import { expectNoMissedRestore, quorumDirectory } from '../../core/quorum/missing-metadata.ts';
+import { knownAddresses } from '../../core/quorum/older-nodes.ts';
 import { pingNode } from '../../core/quorum/ping-node.ts';
 import { RaftStore } from '../../core/quorum/raft-store.ts';
-import { rpcAddressOf } from '../../core/quorum/rpc-address.ts';
 import { latestStoredImage, latestStoredVoters } from '../../core/quorum/stored-image.ts';
-import { decodeEndpoints } from '../../runtime/rpc/voter-codec.ts';
 import { BrokerSecurity } from '../../core/security/broker-security.ts';
 import { RecoveryError } from './recovery-error.ts';
 
@@ -89,12 +87,7 @@ export async function withStoppedNode<Result>(
 
 /** Pings every address in the node's metadata and configuration. */
 export async function findRunningPeers({ config, platform, clusterId, store, image }: StoppedNode): Promise<RunningPeer[]> {
-  const voters = [...(latestStoredVoters(store.storage)?.values() ?? [])];
-  const addresses = new Set([
-    ...[...voters.flatMap(({ data }) => decodeEndpoints(data)), ...config.voters].map(addressText),
-    ...[...image.brokers.keys()].flatMap((id) => rpcAddressOf(image, id, config.controllerListener.name) ?? []),
-    ...config.bootstrapServers,
-  ]);
+  const addresses = knownAddresses({ config, image, voters: latestStoredVoters(store.storage) });
   const logger = createLogger({ nodeId: config.nodeId, level: 'silent', format: 'json' });
   const log = new BrokerLog(new Loggers(logger), { clock: platform.clock, timers: platform.scheduler });
   const security = new BrokerSecurity(config, platform, log);
@@ -109,7 +102,7 @@ export async function findRunningPeers({ config, platform, clusterId, store, ima
     peers.set(nodeId, { nodeId, address, generation, leaderId, isOnlyVoter: leadsAlone(nodeId, quorum) });
   };
   try {
-    await Promise.all([...addresses].map(ping));
+    await Promise.all(addresses.map(ping));
   } finally {
     security.close();
   }

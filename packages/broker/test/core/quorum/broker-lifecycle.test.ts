@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, type Timer, type Timers } from '@jackdaw/base';
+import { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import { LagMonitor } from '@jackdaw/replication';
 import { BrokerLifecycle, type BrokerLifecycleOptions } from '../../../src/core/quorum/broker-lifecycle.ts';
@@ -30,10 +31,9 @@ test('F12: a shutdown without a quorum ends immediately, and its pending calls a
       },
     },
     controller: controller as never,
-    metadata: { image: { appliedIndex: 0 } } as never,
+    metadata: { image: new MetadataImage() } as never,
     registration: () => ({}) as never,
     load: () => ({}),
-    unregisteredMachine: () => null,
     directories: () => ({ offline: [], cordoned: [] }),
     recovery: { flags: () => 0, hasJustRestarted: () => false },
     sickness: { report: {}, isMetadataStale: false, isCutOff: false, wasSilentSince: () => false },
@@ -68,6 +68,7 @@ test('F12: a shutdown without a quorum ends immediately, and its pending calls a
 class LifecycleFixture {
   readonly clock = new ManualClock();
   readonly events: string[] = [];
+  readonly image = { appliedIndex: 9, clusterId: 'cluster', features: new Map([['jackdaw.version', 7]]) };
   registration: { errorCode: number; brokerEpoch: number } = { errorCode: ErrorCode.NONE, brokerEpoch: 3 };
   /** The heartbeat response, or null if no controller responds. */
   heartbeat: { errorCode: number; isFenced: boolean } | null = { errorCode: ErrorCode.NONE, isFenced: false };
@@ -102,10 +103,9 @@ class LifecycleFixture {
         return Promise.resolve({ ...this.heartbeat, isSidelined: false, wantsLogPositions: [] });
       },
     } as never,
-    metadata: { image: { appliedIndex: 9 } } as never,
+    metadata: { image: this.image } as never,
     registration: () => ({}) as never,
     load: () => ({}),
-    unregisteredMachine: () => null,
     directories: () => ({ offline: [], cordoned: [] }),
     recovery: { flags: () => 0, hasJustRestarted: () => false },
     sickness: this.sickness,
@@ -242,3 +242,14 @@ function defaultConfig(): BrokerConfig {
   const loaded = loadConfig({ env: {}, sets: [] });
   return loaded.ok ? loaded.config : assert.fail(loaded.errors.join('\n'));
 }
+
+test('F15: a broker registers only once its metadata shows the minimum level', async () => {
+  const fixture = new LifecycleFixture();
+  fixture.image.features.clear();
+  fixture.lifecycle.start();
+  await fixture.pass(500);
+  assert.equal(fixture.events.length, 0);
+  fixture.image.features.set('jackdaw.version', 7);
+  await fixture.pass(500);
+  assert.deepEqual(fixture.events, ['registered', 'unfenced']);
+});

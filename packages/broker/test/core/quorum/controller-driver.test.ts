@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, Prng } from '@jackdaw/base';
+import { encodeRecordBatch, jackdawLevel, type MetadataRecord } from '@jackdaw/metadata';
 import type { RaftRole } from '@jackdaw/raft';
 import { ControllerDriver, type ControllerDriverOptions } from '../../../src/core/quorum/controller-driver.ts';
 import { MetadataState } from '../../../src/core/quorum/metadata-state.ts';
@@ -27,7 +28,11 @@ interface Quorum {
   committed?: Promise<void>;
 }
 
-function startController(): { driver: ControllerDriver; quorum: Quorum; metadata: MetadataState; clock: ManualClock } {
+/** `stored` is the metadata that the quorum already has. */
+function startController(
+  stored: readonly MetadataRecord[] = [],
+  mayRaiseLevel: () => Promise<boolean> = () => assert.fail('the level needs no raise'),
+): { driver: ControllerDriver; quorum: Quorum; metadata: MetadataState; clock: ManualClock } {
   const quorum: Quorum = { role: 'leader', term: 1, lastIndex: 1, transferringTo: null, proposed: [] };
   const metadata = new MetadataState();
   const clock = new ManualClock();
@@ -59,13 +64,14 @@ function startController(): { driver: ControllerDriver; quorum: Quorum; metadata
     localIncarnationId: null,
     quorum: () => node,
     clusterId: 'AAAAAAAAAAAAAAAAAAAAAA',
+    mayRaiseLevel,
     onActive: () => undefined,
     onEvent: () => undefined,
     onPartitionFailover: () => undefined,
     onError: (error) => assert.fail(String(error)),
   };
   const driver = new ControllerDriver(options);
-  metadata.skip(1, 1);
+  metadata.apply(1, 1, encodeRecordBatch(stored));
   driver.onSoftState({ role: 'leader', term: 1, leaderId: 1 });
   return { driver, quorum, metadata, clock };
 }
@@ -141,4 +147,17 @@ test("one user's queued requests delay neither a broker's request nor another us
     driver.handle(allocateProducerIds, 0, { brokerId: 1, brokerEpoch: 0 }).then(() => order.push('broker')),
   ]);
   assert.deepEqual(new Set(order.slice(0, 4)), new Set(['alice', 'bob', 'broker']));
+});
+
+test('F15: below the minimum level, a controller becomes active only once it may raise the level', async () => {
+  const levelOf010: MetadataRecord[] = [{ type: 'config', resourceType: 4, resourceName: '', name: 'cluster.id', value: 'old' }];
+  for (const mayRaise of [true, false]) {
+    let checks = 0;
+    const { driver, quorum, metadata } = startController(levelOf010, () => Promise.resolve(++checks > 0 && mayRaise));
+    driver.onApplied();
+    assert.deepEqual([driver.isActive, quorum.proposed.length], [false, 0]);
+    await new Promise(setImmediate);
+    assert.deepEqual([driver.isActive, jackdawLevel(metadata.image), checks], [mayRaise, mayRaise ? 7 : 0, 1]);
+    driver.close();
+  }
 });

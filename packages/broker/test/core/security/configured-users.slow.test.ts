@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { Prng } from '@jackdaw/base';
-import { Cluster, deleteUser, listUsers, setPassword, updateFeatures, type User } from '@jackdaw/client';
+import { Cluster, deleteUser, listUsers, setPassword, type User } from '@jackdaw/client';
 import { until } from '@jackdaw/harness';
 import { encodeRecordBatch, jackdawVersionFeature, supportedFeatures, type MetadataRecord } from '@jackdaw/metadata';
 import { freePorts } from '@jackdaw/testing';
@@ -168,35 +168,13 @@ test('a changed password survives a restart of all brokers with the old JAAS con
   assert.equal((await trio.letInBy('bob', 'his')).length, 6);
 });
 
-test('a 0.2.0 cluster keeps per-broker users, with a warning, until its feature upgrade', async (context) => {
+test('the configured users of a 0.2.0 cluster are imported when its level is raised automatically', async (context) => {
   const trio = await Trio.create(context);
   await trio.writeOldMetadata();
-  const lineOf = (id: number): string => `username="admin" password="first" user_only-${id}="his"`;
-  await Promise.all(ids.map((id) => trio.start(id, lineOf(id))));
-  await trio.stop(3);
-  assert.equal(trio.running.get(1)?.lines('anyone who knows the configured password of only-1, admin').length, 1);
+  const line = 'username="admin" password="first" user_bob="his"';
+  await Promise.all(ids.map((id) => trio.start(id, line)));
   const cluster = await trio.connect(1, 'admin', 'first');
-  assert.deepEqual(await listUsers(cluster), []);
-  assert.deepEqual(await trio.letInBy('only-2', 'his'), doorsOf(2));
-
-  await updateFeatures(cluster, [{ name: jackdawVersionFeature, level: 2 }], {});
-  const names = async (): Promise<string> =>
-    (await listUsers(cluster))
-      .map(({ name }) => name)
-      .toSorted()
-      .join();
-  while ((await names()) !== 'admin,only-1,only-2') await new Promise((resolve) => setImmediate(resolve));
-  // Only one broker has listed the users, and the other may not have replicated them yet.
-  const deadline = performance.now() + 10_000;
-  let accepting = await trio.letInBy('only-2', 'his');
-  while (accepting.length < 4 && performance.now() < deadline) accepting = await trio.letInBy('only-2', 'his');
-  assert.deepEqual(accepting, doorsOf(1, 2));
-  assert.equal((await deleteUser(cluster, await expectUser(cluster, 'only-2'))).error, undefined);
+  assert.deepEqual((await listUsers(cluster)).map(({ name }) => name).toSorted(), ['admin', 'bob']);
   await cluster.close();
-  await trio.start(3, lineOf(3));
-  for (const id of [2, 3]) assert.deepEqual(await trio.letInBy(`only-${id}`, 'his'), []);
-  await trio.stop(2);
-  await trio.start(2, lineOf(2));
-  assert.deepEqual(await trio.letInBy('only-2', 'his'), []);
-  assert.equal((await trio.letInBy('admin', 'first')).length, 6);
+  assert.equal((await trio.letInBy('bob', 'his')).length, 6);
 });
