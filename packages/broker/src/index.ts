@@ -38,6 +38,7 @@ export {
 } from './core/security/password-reset-files.ts';
 export { quorumDirectory } from './core/quorum/missing-metadata.ts';
 export { recoverQuorum, type RecoveryPlan } from './node/recovery/recover-quorum.ts';
+export { checkUpgrade, type UpgradeCheck } from './node/upgrade-check.ts';
 export { RecoveryError } from './node/recovery/recovery-error.ts';
 export { rejoinQuorum } from './node/recovery/rejoin-quorum.ts';
 export type { Partition } from './core/replica/partition.ts';

@@ -23,7 +23,7 @@ import type { RpcNetwork } from '../../runtime/rpc/rpc-network.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
 import { pingNode } from './ping-node.ts';
 import { controllerApis } from './controller-apis.ts';
-import { ControllerClient } from './controller-client.ts';
+import { callController } from './call-controller.ts';
 import { readInitialVoters } from './initial-voters.ts';
 import { hasQuorumDirectory } from './missing-metadata.ts';
 import { clusterIdOf } from './voters.ts';
@@ -234,23 +234,6 @@ async function takeNodeId(config: BrokerConfig, found: FoundQuorum, options: Joi
 async function requestNodeId({ clusterId, view }: FoundQuorum, options: JoinOptions): Promise<AllocateNodeIdResponse | null> {
   const { network, timers, clock } = options;
   if (view.leaderId < 0) return null;
-  const client = new ControllerClient({
-    rpc: network(),
-    timers,
-    clock,
-    nodeId: -1,
-    clusterId: () => clusterId,
-    brokerEpoch: () => -1,
-    controllerId: () => view.leaderId,
-    voterAddresses: new Map(view.voters.map(({ nodeId, address }) => [nodeId, address])),
-    onBroken: () => undefined,
-    local: () => Promise.reject(new Error('this node has no controller yet')),
-  });
-  try {
-    return await client.call(controllerApis.allocateNodeId, { takenIds: [] }, idTimeoutMs);
-  } catch {
-    return null;
-  } finally {
-    client.close();
-  }
+  const target = { rpc: network(), timers, clock, clusterId, view };
+  return await callController(target, controllerApis.allocateNodeId, { takenIds: [] }, idTimeoutMs).catch(() => null);
 }

@@ -7,12 +7,14 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { errorMessageOf } from '@jackdaw/base';
+import { updateFeatures } from '@jackdaw/client';
 import { authorizerEntries } from '@jackdaw/client/security';
 import { firstStepsLines } from '../../access/first-steps.ts';
 import type { DevState } from '../../dev/state-format.ts';
 import { shellQuote } from '../../invocation.ts';
 import { defineCommand, type Context } from '../../command.ts';
-import { isLoginValid } from '../../dev/connection.ts';
+import { isLoginValid, withCluster } from '../../dev/connection.ts';
 import { adminAddress, registryAddress } from '../../dev/console-address.ts';
 import { spawnOptionsOf } from '../../dev/broker-environment.ts';
 import { spawnBroker, stopBroker, type SpawnOptions } from '../../dev/broker-process.ts';
@@ -32,6 +34,7 @@ import {
 } from '../../dev/state.ts';
 import { expectNoCopyRunning } from '../../dev/copied-cluster.ts';
 import { CommandError, UsageError } from '../../failure.ts';
+import { findRaisableFeatures } from '../../feature-levels.ts';
 import { flag, integer, repeated, text } from '../../input/options.ts';
 import { withProgress } from '../../output/progress.ts';
 import { statusSheet } from './status.ts';
@@ -86,6 +89,7 @@ export const command = defineCommand({
       );
       if (context.signal.aborted) return await stopAll(context, directory);
       changeState(directory, (latest) => ({ ...latest, formerPorts: [] }));
+      await raiseFeatureLevels(context, running);
       await warnIfPasswordIsStale(context, directory, running);
       if (args.detach) {
         process.off('exit', forceEnd);
@@ -105,6 +109,20 @@ export const command = defineCommand({
     }
   },
 });
+
+/** Keeps a cluster from an earlier release at the same levels as a new one. The cluster is usable even if that fails. */
+async function raiseFeatureLevels(context: Context, state: DevState): Promise<void> {
+  try {
+    await withCluster(state, context, async (cluster) => {
+      const updates = (await findRaisableFeatures(cluster)).map(({ name, maxLevel }) => ({ name, level: maxLevel }));
+      if (updates.length === 0) return;
+      await updateFeatures(cluster, updates);
+      context.out.note(`raised the feature levels: ${updates.map(({ name, level }) => `${name} ${level}`).join(', ')}`);
+    });
+  } catch (error) {
+    context.out.warn(`could not raise the feature levels: ${errorMessageOf(error)}`);
+  }
+}
 
 async function warnIfPasswordIsStale(context: Context, directory: string, state: DevState): Promise<void> {
   if (state.isSecure !== true || (await isLoginValid(state, directory, context))) return;

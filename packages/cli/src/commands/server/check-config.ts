@@ -1,8 +1,12 @@
 /**
- * `jackdaw server check-config`: reports all errors and warnings in a broker config without starting the broker.
+ * `jackdaw server check-config`: reports all errors and warnings in a broker config without starting the broker. It also asks
+ * the broker's running cluster whether this release can join it.
  */
-import type { BrokerConfig } from '@jackdaw/broker';
+import type { BrokerConfig, UpgradeCheck } from '@jackdaw/broker';
+import { minJackdawLevel } from '@jackdaw/metadata';
+import { fromBroker } from '../../broker-package.ts';
 import { defineCommand, type Command } from '../../command.ts';
+import { CommandError } from '../../failure.ts';
 import { loadServerConfig, serverOptions } from '../../server-config.ts';
 import { brokersOption } from '../../server/broker-count.ts';
 import { planUnit, type PlannedBroker } from '../../server/unit-plan.ts';
@@ -33,8 +37,11 @@ export const command: Command = defineCommand({
     const brokers = plan?.brokers.map(summaryOf);
     const store = describeStore(loaded.config);
     const subject = brokers === undefined ? `broker ${nodeId}` : `${brokers.length} broker(s)`;
+    const upgrade = await (await fromBroker('checkUpgrade'))(plan?.brokers[0]?.config ?? loaded.config);
+    expectNoUpgradeStep(upgrade);
+    const cluster = upgrade.kind === 'unknown' ? `not checked, because ${upgrade.reason}` : 'this release can join it';
     await context.out.sheet({
-      data: { ok: true, nodeId, clusterId, logDirs, warnings, ...(brokers !== undefined && { brokers }) },
+      data: { ok: true, nodeId, clusterId, logDirs, warnings, cluster, ...(brokers !== undefined && { brokers }) },
       name: String(nodeId),
       lines: (paint) => [
         ...warnings.map((warning) => `${paint('warn', 'warning:')} ${warning}`),
@@ -44,11 +51,27 @@ export const command: Command = defineCommand({
             `instance ${one.instance}: node.id ${one.nodeId ?? 'assigned at startup'}, ports ${one.ports.join(', ')}, ` +
             `data in ${one.logDirs.join(', ')}`,
         ),
+        `cluster: ${cluster}`,
         `${paint('good', 'ok:')} ${subject} can start with this configuration`,
       ],
     });
   },
 });
+
+function expectNoUpgradeStep(upgrade: UpgradeCheck): void {
+  if (upgrade.kind === 'needsRaise') {
+    const problem = `the configuration is valid, but the running cluster is below jackdaw.version ${minJackdawLevel}`;
+    throw new CommandError('EARLIER_RELEASE', problem, {
+      hint: 'run `jackdaw cluster features upgrade` before you replace a broker. It needs no restart',
+    });
+  }
+  if (upgrade.kind !== 'needsFullStop') return;
+  const { nodeId, address } = upgrade.node;
+  const problem = `the configuration is valid, but node ${nodeId} at ${address} runs a release before 0.8.0`;
+  throw new CommandError('EARLIER_RELEASE', problem, {
+    hint: 'stop all nodes before you start this release, or upgrade to 0.8.0 first (docs/operate/upgrades.md)',
+  });
+}
 
 /** Shows what the settings resolve to, because the environment can supply the server and the credentials. */
 function describeStore({ store, view }: BrokerConfig): string | null {
