@@ -19,7 +19,7 @@ import { restoreBackup } from './scenarios/restore-backup.ts';
 import { rotatePassword } from './scenarios/rotate-password.ts';
 import { secure } from './scenarios/secure.ts';
 import { spreadWithoutZones } from './scenarios/spread.ts';
-import { keepTruncatedName, upgradeLastRelease, upgradeOldChart } from './scenarios/upgrade-old-chart.ts';
+import { keepTruncatedName, upgradeLastRelease } from './scenarios/earlier-charts.ts';
 import { applyPlainManifest, applyTemplates } from './scenarios/without-helm.ts';
 import { Trial, type Row } from './trial.ts';
 
@@ -31,7 +31,6 @@ const onOneNode = new Map<string, Scenario>([
   ['broker-down', restartWithBrokerDown],
   ['secure', secure],
   ['last-release', upgradeLastRelease],
-  ['old-chart', upgradeOldChart],
   ['long-name', keepTruncatedName],
   ['rotation', rotatePassword],
   ['resize', resize],

@@ -8,7 +8,7 @@ images=("jackdaw:$(sed -n 's/^appVersion: //p' deploy/helm/jackdaw/Chart.yaml)")
 # The image tag and the commit of each earlier release.
 releases=(last-release:88a1cfc9e)
 workers=4
-[[ " $* " == *' --several-nodes '* ]] || workers=0 releases+=(0.3.0:488844ea)
+[[ " $* " == *' --several-nodes '* ]] || workers=0
 
 skip() {
   echo "SKIPPED: $1" >&2

@@ -115,7 +115,7 @@ reject() {
 
 version=$(jackdaw --version | cut -d' ' -f2)
 case $version in
-  0.[0-3].*) reject "this chart needs Jackdaw 0.4.0 or later, but the image has $version. Set image.tag={{ .Chart.AppVersion }}." ;;
+  0.[0-7].*) reject "this chart needs Jackdaw 0.8.0 or later, but the image has $version. Set image.tag={{ .Chart.AppVersion }}." ;;
 esac
 if [ -n "${KUBERNETES_SERVICE_HOST:-}" ] && ! getent hosts kubernetes.default.svc.{{ .Values.clusterDomain }} > /dev/null; then
   reject "names in clusterDomain={{ .Values.clusterDomain }} do not resolve. This pod has: $(grep ^search /etc/resolv.conf)"
@@ -149,17 +149,7 @@ env -i PATH="$PATH" jackdaw -q server check-config --data-dir /var/lib/jackdaw -
 
 installed_replicas=0 installed_voters=0 installed_pods=pods-unknown installed_links='' installed_storage=''
 installed_separate_nodes=false installed_restore_mode=false
-if [ -f /etc/jackdaw/installed.sh ]; then
-  . /etc/jackdaw/installed.sh
-elif [ -f /etc/jackdaw/start.sh ]; then
-  # The chart of Jackdaw 0.3.0 has no installed.sh.
-  installed_voters=$(sed -n 's/^while .* -lt \([0-9]*\) .*/\1/p' /etc/jackdaw/start.sh)
-  case $(sed -n 's/^security.protocol=//p' /etc/jackdaw/cluster.properties) in
-    PLAINTEXT) installed_links=none ;;
-    SASL_PLAINTEXT) installed_links=password ;;
-    *) installed_links=certificates ;;
-  esac
-fi
+[ ! -f /etc/jackdaw/installed.sh ] || . /etc/jackdaw/installed.sh
 [ ! -f /etc/jackdaw/start.sh ] || [ "$installed_restore_mode" = {{ not (empty .Values.restoreMode) }} ] ||
   reject 'restoreMode can be set only by an installation, so uninstall the release to turn it on or off. See "Restore a backup" in docs/operate/kubernetes.md.'
 {{- if .isRollback }}
@@ -203,7 +193,18 @@ if [ ! -f /etc/jackdaw/start.sh ]; then
   exit 0
 fi
 {{- end }}
-if ! connect || ! describe; then
+# The other commands do not work below the minimum level, so this comes first.
+check_level() {
+  features=$(jackdaw cluster features -o json --timeout 10s) || return
+  step=$(echo "$features" | node -p '
+    const { level, maxSupported } = JSON.parse(fs.readFileSync(0)).find(({ name }) => name === "jackdaw.version") ?? {};
+    level >= 7 ? "none" : maxSupported >= 7 ? "raise" : "stop"') || return
+  [ "$step" != raise ] || reject 'the cluster is below jackdaw.version 7. Raise it, which needs no restart:' \
+    'kubectl exec -n {{ .Release.Namespace }} {{ $name }}-0 -- jackdaw cluster features upgrade'
+  [ "$step" != stop ] || reject 'a release before 0.8.0 cannot be upgraded one broker at a time. Stop all brokers first.' \
+    'See "Upgrade from 0.7.0 or earlier" in docs/operate/kubernetes.md.'
+}
+if ! connect || ! check_level || ! describe; then
   if [ "$installed_replicas" -gt {{ $count }} ] || getent hosts {{ $name }}-{{ $count }}.{{ include "jackdaw.domain" . }} > /dev/null; then
     reject 'the cluster does not respond, so the brokers to be removed may have replicas. Repair it before you lower replicaCount.'
   fi
@@ -211,7 +212,7 @@ if ! connect || ! describe; then
   [ "$installed_separate_nodes" = true ] ||
     reject 'the cluster does not respond, so brokers may share a node. Repair it before you set requireSeparateNodes.'
   {{- end }}
-  echo 'The cluster is down, or does not accept the login, so topics and restarts are not checked.'
+  echo 'The cluster is down, or does not accept the login, so its feature level, topics and restarts are not checked.'
   exit 0
 fi
 
@@ -233,7 +234,7 @@ if [ "$installed_separate_nodes" != true ]; then
   shared=$(echo "$placed" | node -p '
     const nodes = JSON.parse(fs.readFileSync(0)).filter(({ id }) => id < {{ $count }}).map(({ machine }) => machine);
     [...new Set(nodes.filter((node, i) => node === null || nodes.indexOf(node) < i))].map(String).join(", ")')
-  [ "$shared" != null ] || reject "the brokers' nodes are unknown. Run \`jackdaw cluster features upgrade\` before you set requireSeparateNodes."
+  [ "$shared" != null ] || reject "the nodes of some brokers are unknown. Start those brokers before you set requireSeparateNodes."
   [ -z "$shared" ] || reject "requireSeparateNodes could leave a pod without a node, because several brokers run on $shared." \
     'Move them first. See "Spread the brokers" in docs/operate/kubernetes.md.'
 fi
