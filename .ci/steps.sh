@@ -135,16 +135,10 @@ turn 3/8 step "tiered storage: killed brokers and Azurite" 12 program dist/test/
 turn 7/8 step "tiered storage: killed brokers and fake-gcs-server" 15 program dist/test/tier/kills/main.js \
   --server fake-gcs-server --cycles $(sized 3 1)
 
-suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)' \
+suite upgrade 'the stored data of every release, and more of the rolling upgrade than the gate covers' \
   test/upgrade protos packages/{log,raft,replication,metadata,coordinator}/src packages/broker/src/runtime/config \
   test/compatibility packages/{cli,client,console,gateway,http,queue,registry}/src
-step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1
-step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae
-step "upgrade from 0.3.0" 10 bash test/upgrade/run.sh 488844ea
-step "upgrade from 0.4.0" 10 bash test/upgrade/run.sh 146f3aeb
-step "upgrade from 0.5.0" 10 bash test/upgrade/run.sh ac2dc172
-step "upgrade from 0.6.0" 10 bash test/upgrade/run.sh b96b048f
-step "upgrade from 0.7.0" 10 bash test/upgrade/run.sh a10c06765
+step "full-stop upgrades from every release" 20 node scripts/run-tests.mjs --slow stored-data older-nodes
 step "upgrade with TLS and a rollback" 10 bash test/upgrade/run.sh 88a1cfc9e --tls
 step "commands and routes of 0.8.0" 15 bash test/compatibility/run.sh 88a1cfc9e
 

@@ -33,7 +33,7 @@ test('a CI step whose program or script is missing fails', needsRunner, (context
   const emptyTree = mkdtempSync(join(tmpdir(), 'jackdaw-ci-'));
   context.after(() => rmSync(emptyTree, { recursive: true }));
   cpSync(`${root}.ci`, join(emptyTree, '.ci'), { recursive: true });
-  const { status, output } = run(join(emptyTree, '.ci/run'), ['simulator: seeds', 'upgrade from 0.1.0']);
+  const { status, output } = run(join(emptyTree, '.ci/run'), ['simulator: seeds', 'upgrade from 0.8.0']);
   assert.equal(status, 1);
   assert.match(output, /packages\/sim\/src\/main\.ts does not exist/);
   assert.match(output, /^0 passed, 2 failed/m);

@@ -14,9 +14,6 @@ import * as newLibrary from '@jackdaw/queue';
 
 const [oldRoot = '', stopFile = ''] = process.argv.slice(2);
 const oldLibrary = createRequire(import.meta.url)(join(oldRoot, 'packages/queue/dist/queue.cjs')) as typeof newLibrary;
-const { version } = createRequire(import.meta.url)(join(oldRoot, 'package.json')) as { version: string };
-/** Release 0.6.0 did not record how a job had finished. */
-const hadOutcomes = version !== '0.6.0';
 const brokers = process.env['JACKDAW_BOOTSTRAP_SERVER'] ?? '';
 const [oldQueue, newQueue] = [new oldLibrary.Queue('mail', { brokers }), new newLibrary.Queue('mail', { brokers })];
 const timeout = { timeoutMs: 60_000 };
@@ -47,7 +44,7 @@ await oldQueue.repeat('daily', null, { every: '1d' });
 const planned = await oldQueue.repeating();
 const workers = { old: startWorker('old'), new: startWorker('new') };
 await Promise.all([
-  reaches(newQueue, 'early', hadOutcomes ? 'completed' : 'unknown'),
+  reaches(newQueue, 'early', 'completed'),
   reaches(newQueue, 'dead-1', 'dead'),
   reaches(newQueue, 'dead-2', 'dead'),
 ]);
@@ -64,8 +61,7 @@ for (; !existsSync(stopFile); await sleep(200)) {
 await until('all jobs have completed', () => ids.every(isCompleted), timeout);
 assert.equal(isCompleted('removed-early'), false);
 for (const [id, outcome] of Object.entries({ early: 'completed', 'removed-early': 'removed' })) {
-  const expected = hadOutcomes ? [outcome, outcome] : ['finished', 'unknown'];
-  assert.deepEqual([await statusOf(oldQueue, id), await statusOf(newQueue, id)], expected);
+  assert.deepEqual([await statusOf(oldQueue, id), await statusOf(newQueue, id)], [outcome, outcome]);
 }
 
 // Each worker runs alone, so that the brokers are seen to keep the outcomes of both.
