@@ -4,6 +4,9 @@
 export type { CompactionResult, CompactionSlicer } from './compaction/compaction.ts';
 export type { CompactionRun } from './manager/compaction-run.ts';
 export { trimFirstSegment } from './manager/segment-trim.ts';
+export { mayLackExpiredRecords } from './compaction/removal-marks.ts';
+export type { CopyPosition } from './segment/follower-copies.ts';
+export { discardFormerLog, hasFormerLog, keepFormerLog, restoreFormerLog } from './partition/former-log.ts';
 export { bytesPerKey } from './compaction/offset-map.ts';
 export { readOffsetCheckpoint, type OffsetCheckpoint } from './files/checkpoint-file.ts';
 export { replaceFile, replaceFileNow } from './files/checkpoint-file.ts';

@@ -31,11 +31,13 @@ export interface Truncation {
   readonly offset: Offset;
   /**
    * True if committed records are removed, which happens only after an unclean election or data loss (A6). Restarting at a
-   * higher leader log start offset does not count.
+   * higher leader log start offset does not count, and neither does copying the log afresh.
    */
   readonly isBelowHighWatermark: boolean;
   /** True if the whole log is discarded and restarts at `offset`. */
   readonly isFull: boolean;
+  /** Set if the follower has missed a tombstone or a marker that has expired, and copies the log afresh (B21). */
+  readonly isRecopy?: true;
 }
 
 export class PartitionFollower {
@@ -103,6 +105,11 @@ export class PartitionFollower {
     return this.#truncation(leader.logStartOffset, true);
   }
 
+  /** Computes the truncation after the leader has asked this replica to copy the log afresh. */
+  planRecopy(leader: LeaderLogBounds): Truncation {
+    return { offset: leader.logStartOffset, isFull: true, isBelowHighWatermark: false, isRecopy: true };
+  }
+
   /**
    * Applies a truncation. `producers` is the leader's producer state as of its log start offset. After a full truncation it is
    * the only source of that state, without which this replica, once leader, would accept a retry of a deleted batch as new
@@ -111,7 +118,7 @@ export class PartitionFollower {
   truncate(plan: Truncation, producers: Uint8Array | null = null): void {
     const isEmpty = this.#log.logStartOffset === this.#log.logEndOffset;
     assert(
-      !plan.isFull || !isEmpty || plan.offset !== this.#log.logEndOffset,
+      !plan.isFull || plan.isRecopy === true || !isEmpty || plan.offset !== this.#log.logEndOffset,
       'a log that is empty already keeps its producers (C1)',
     );
     probeTruncation(plan, this.#log);

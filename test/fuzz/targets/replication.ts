@@ -157,6 +157,7 @@ async function lead(input: Uint8Array): Promise<Outcome> {
     onResponse: () => undefined,
     onElection: () => undefined,
     onBytesSent: () => undefined,
+    recopyCheck: { onOpened: () => undefined, onPosition: () => undefined, mustRecopy: () => false },
     throttle: { allowedBytes: () => Number.POSITIVE_INFINITY, pauseMs: () => 0, record: () => undefined },
   });
   let outcome: Outcome = 'refused';
@@ -214,6 +215,7 @@ async function follow(input: Uint8Array): Promise<Outcome> {
     append: (_partition, bytes) => void log.appendAsFollower(bytes),
     onTruncated: () => undefined,
     onWrongStart: () => undefined,
+    beforeRecopy: () => undefined,
     mayTruncate: (_partition, plan) => !plan.isBelowHighWatermark,
     onFailure: (_partition, error) => void failures.push(error instanceof Error ? error : new Error(String(error))),
     onStreamEnd: () => undefined,

@@ -3,7 +3,15 @@
  */
 import type { Limits, NodeId } from '@jackdaw/base';
 import type { LogManager, PartitionLog } from '@jackdaw/log';
-import { canSpare, directoryOf, haveReassignmentsPriority, isDirectoryOnline, type MetadataImage } from '@jackdaw/metadata';
+import {
+  canSpare,
+  directoryOf,
+  haveReassignmentsPriority,
+  isDirectoryOnline,
+  jackdawLevel,
+  jackdawLevels,
+  type MetadataImage,
+} from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
 import { choosesByRack } from '../core/fetch/nearest-replica.ts';
@@ -21,6 +29,7 @@ import { ShutdownDrain } from '../core/replica/shutdown-drain.ts';
 import { UncommittedTails } from '../core/replica/uncommitted-tails.ts';
 import { IsrUpdater } from '../core/replica/isr-updater.ts';
 import { firstRetryMs } from '../core/replica/leader-link.ts';
+import { RecopyCheck } from '../core/replica/recopy-check.ts';
 import { ReplicaManager } from '../core/replica/replica-manager.ts';
 import { PacedThrottle } from '../core/replica/paced-throttle.ts';
 import { ReplicaThrottle } from '../core/replica/replica-throttle.ts';
@@ -204,6 +213,10 @@ export class ReplicaCore {
           if (partition.desired.state.adding?.includes(to) === true) counts.reassignmentBytesOut += bytes;
         },
         throttle: this.pace,
+        recopyCheck: new RecopyCheck({
+          monotonicMs: () => platform.clock.monotonicMs(),
+          canRecopy: () => this.replicas.canRecopy,
+        }),
       },
       follower: {
         pauseAfter: (received) => this.throttles.follower.pauseAfter(received, config.view.number('replica.lag.time.max.ms')),
@@ -217,6 +230,7 @@ export class ReplicaCore {
         },
         onTruncated: (partition, plan, formerEndOffset) => log.onTruncated(partition, plan, formerEndOffset),
         mayTruncate: (partition, plan) => this.#mayTruncate(partition, plan),
+        beforeRecopy: (partition) => this.replicas.beforeRecopy(partition),
         onWrongStart: (partition, leaderStartOffset) => this.replicas.onWrongStart(partition, leaderStartOffset),
         onFailure: (partition, error) => log.onFollowFailure(partition, error),
         onStreamEnd: (leaderId, reason) => {
@@ -244,6 +258,7 @@ export class ReplicaCore {
       replicaLagTimeMaxMs: () => config.view.number('replica.lag.time.max.ms') + this.#options.recentPauseMs(),
       haveReassignmentsPriority: () => haveReassignmentsPriority(config.view),
       mayAppend: this.#options.mayAppend,
+      canRecopy: () => jackdawLevel(image()) >= jackdawLevels.since090,
       broker: (id, replica) => replicaBrokerStateOf(image(), id, replica, this.topicConfigs),
       follow: (partition, follower) => this.replication.follow(partition, follower),
       unfollow: (partition) => this.replication.unfollow(partition),

@@ -3,6 +3,9 @@
  *
  * The file has no offset gaps. Offsets whose records were all removed are covered by an empty batch (61 bytes), one per leader
  * epoch. A compacted log is therefore as contiguous as any other, and a gap always indicates corruption (B3).
+ *
+ * If a tombstone or a marker has expired among those offsets, there are two empty batches with different marks, and the first
+ * ends where it was. A follower that has received it then need not copy the log afresh (`removal-marks.ts`).
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch, encodeBatch, noLeaderEpoch } from '@jackdaw/protocol';
@@ -15,6 +18,7 @@ import type { SegmentList } from '../segment/segment-list.ts';
 import { newTransactionIndex } from '../segment/segment.ts';
 import type { TransactionIndex } from '../segment/transaction-index.ts';
 import { SegmentIndexes } from '../segment/segment-indexes.ts';
+import { removalMarks } from './removal-marks.ts';
 
 /** The log that the compacted file will become part of. */
 export interface RewrittenLog {
@@ -42,16 +46,23 @@ export class CompactedFile {
   #nextOffset: Offset;
   /** The leader epoch of the batches dropped since the last written batch, or null if none were dropped. */
   #droppedEpoch: LeaderEpoch | null = null;
+  readonly #hasMarks: boolean;
+  /** The offset after the last batch that was added or dropped. */
+  #inputEnd: Offset;
+  /** The offset after the last removed offset at which a tombstone or a marker may have expired. */
+  #expiredEnd: Offset = 0;
   #buffered: Uint8Array[] = [];
   #bufferedBytes = 0;
   #syncedBytes = 0;
 
-  /** Throws StorageError. */
-  constructor(log: RewrittenLog, baseOffset: Offset) {
+  /** `hasMarks` gives the empty batches removal marks. Throws StorageError. */
+  constructor(log: RewrittenLog, baseOffset: Offset, { hasMarks = false } = {}) {
     const { fs, directory } = log.segments.context;
     this.#log = log;
     this.baseOffset = baseOffset;
     this.#nextOffset = baseOffset;
+    this.#inputEnd = baseOffset;
+    this.#hasMarks = hasMarks;
     this.indexes = new SegmentIndexes(baseOffset);
     this.#path = join(directory.path, segmentFileName(baseOffset, logSuffix) + cleanedSuffix);
     this.#file = fs.open(this.#path, 'write');
@@ -77,14 +88,24 @@ export class CompactedFile {
 
   /** Appends a retained batch. Batches must be added or dropped in offset order. Throws StorageError. */
   add(batch: Uint8Array): void {
+    this.#advanceInput(batchBaseOffset(batch, 0), batchLastOffset(batch, 0) + 1);
     this.#coverTo(batchBaseOffset(batch, 0));
     this.#append(batch);
   }
 
-  drop(batch: Uint8Array): void {
+  /** `hasExpired` is true if a tombstone or a marker in the batch expires now, or may have expired earlier. */
+  drop(batch: Uint8Array, hasExpired: boolean): void {
     const leaderEpoch = batchLeaderEpoch(batch, 0);
+    this.#advanceInput(batchBaseOffset(batch, 0), batchLastOffset(batch, 0) + 1);
     if (this.#droppedEpoch !== leaderEpoch) this.#coverTo(batchBaseOffset(batch, 0));
     this.#droppedEpoch = leaderEpoch;
+    if (hasExpired) this.#expiredEnd = this.#inputEnd;
+  }
+
+  /** An offset gap in the input comes from Kafka's compaction, which may have removed anything there. */
+  #advanceInput(baseOffset: Offset, endOffset: Offset): void {
+    if (baseOffset > this.#inputEnd) this.#expiredEnd = baseOffset;
+    this.#inputEnd = endOffset;
   }
 
   /** Syncs the file if it has grown by `syncStepBytes`. Call this regularly while adding batches. Rejects with StorageError. */
@@ -97,6 +118,7 @@ export class CompactedFile {
 
   /** Covers all remaining offsets below `endOffset` and fsyncs the file. Does not sync the directory entry. */
   async finish(endOffset: Offset): Promise<void> {
+    this.#advanceInput(endOffset, endOffset);
     // If the log already had a gap after this segment, `endOffset` may be beyond the offsets that one segment can hold.
     this.#coverTo(Math.min(endOffset, this.baseOffset + maxRelativeOffset + 1));
     this.flush();
@@ -117,12 +139,18 @@ export class CompactedFile {
     }
   }
 
-  /** Fills the offset gap before `endOffset` with an empty batch that has the leader epoch of the removed records. */
+  /** Fills the offset gap before `endOffset` with empty batches that have the leader epoch of the removed records. */
   #coverTo(endOffset: Offset): void {
     const leaderEpoch = this.#droppedEpoch ?? this.#log.epochs.epochForOffset(endOffset - 1) ?? noLeaderEpoch;
     this.#droppedEpoch = null;
+    if (this.#hasMarks) this.#appendEmpty(Math.min(this.#expiredEnd, endOffset), leaderEpoch, removalMarks.expired);
+    this.#appendEmpty(endOffset, leaderEpoch, this.#hasMarks ? removalMarks.superseded : removalMarks.unknown);
+  }
+
+  #appendEmpty(endOffset: Offset, leaderEpoch: LeaderEpoch, baseTimestamp: number): void {
     if (endOffset <= this.#nextOffset) return;
-    this.#append(encodeBatch({ records: [], baseOffset: this.#nextOffset, lastOffset: endOffset - 1, leaderEpoch }));
+    const baseOffset = this.#nextOffset;
+    this.#append(encodeBatch({ records: [], baseOffset, lastOffset: endOffset - 1, leaderEpoch, baseTimestamp }));
   }
 
   #append(batch: Uint8Array): void {

@@ -3,7 +3,7 @@
  *
  * Compaction stays below the last stable offset, so every transaction it sees is complete. Aborted records are removed, and
  * committed records are treated like any others. A marker is kept while its transaction has a batch in the log, and then for
- * `delete.retention.ms`. Otherwise a follower that has the batches could miss the marker and keep the transaction open forever.
+ * `delete.retention.ms`, so that a consumer or a follower that has the batches still receives it.
  */
 import { NumberMap, NumberSet, type Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchProducerId, isControlBatch, isTransactionalBatch } from '@jackdaw/protocol';

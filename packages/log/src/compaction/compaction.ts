@@ -8,6 +8,9 @@
  *
  * Offsets are preserved and stay contiguous (`CompactedFile`). Each producer's latest batches keep at least their headers, so
  * that producer state rebuilt from the log still detects duplicates (C1). For transactions, see `CompactedTransactions`.
+ *
+ * Where a tombstone or a marker expires, the output shows that (`removal-marks.ts`), because a follower may have missed it.
+ * Nothing expires ahead of a follower that is copying the log from its start (`FollowerCopies`; B21).
  */
 import { buggify, expectDefined, sometimes, type Clock, type Offset, type Randomness } from '@jackdaw/base';
 import {
@@ -43,6 +46,7 @@ import { groupSegments, type CompactionRange } from './compaction-range.ts';
 import { abortedTransactions, maxDiskReadBytes, readSegments, type ReadableLog, type ReadResult } from '../reading/log-read.ts';
 import { ReusedBuffer } from '../reading/read-buffers.ts';
 import { OffsetMap } from './offset-map.ts';
+import { mayHaveExpired, removalMarks } from './removal-marks.ts';
 import { SegmentSwap, type SwappedLog } from './segment-swap.ts';
 import type { Segment } from '../segment/segment.ts';
 
@@ -66,6 +70,8 @@ export interface CompactionOptions {
   readonly maxKeys: number;
   /** Seeds the offset map's hash. Only a trim (`dropBelow`), which has no map, may omit it. */
   readonly random?: Randomness;
+  /** Whether empty batches get removal marks. Default: false. */
+  readonly hasRemovalMarks?: boolean;
   /** Without it, each read is processed in one slice. */
   readonly slicer?: CompactionSlicer;
   /**
@@ -137,6 +143,10 @@ class Compaction {
   /** The offset map contains the keys of all dirty records below this offset. */
   #mappedEnd: Offset;
   #transactions = new CompactedTransactions();
+  /** The offset after the last batch of the current group whose tombstones or marker have expired, or 0. */
+  #expiredEnd: Offset = 0;
+  /** The transactions that the current group's producer snapshot has open, until their markers. Null until the first marker. */
+  #openInSnapshot: { readonly offset: Offset; readonly producerIds: Set<number> } | null = null;
   /** The expected value of `#changes`. */
   #knownChanges: number;
   #readBytes = minReadBytes;
@@ -345,11 +355,15 @@ class Compaction {
     this.#abortIfOver();
     if (first.isDeleted) return null;
     const end = segments.at(segments.indexFor(first.baseOffset) + group.length)?.baseOffset ?? this.#range.end;
-    const file = new CompactedFile(this.#log, first.baseOffset);
+    const file = new CompactedFile(this.#log, first.baseOffset, { hasMarks: this.#options.hasRemovalMarks === true });
+    this.#expiredEnd = 0;
+    this.#openInSnapshot = null;
     const copy = (batch: Uint8Array): boolean => {
       if (first.isDeleted) return false;
-      const kept = this.#compacted(batch, file);
-      if (kept === null) file.drop(batch);
+      const isExpiring = this.#isExpiring(batch);
+      const kept = this.#compacted(batch, file, isExpiring);
+      if (isExpiring && kept !== batch) this.#expiredEnd = batchLastOffset(batch, 0) + 1;
+      if (kept === null) file.drop(batch, isExpiring || mayHaveExpired(batch, this.#codecs));
       else file.add(kept);
       return true;
     };
@@ -361,7 +375,9 @@ class Compaction {
         file.discard();
         return null;
       }
-      await new SegmentSwap(this.#log, group, file).finish();
+      // A follower has begun to copy the log since these batches were compacted. The next round keeps what it needs.
+      if (this.#expiredEnd > this.#expiryLimit) throw new CompactionAborted(interrupted);
+      await segments.copies.whileExpiring(this.#expiredEnd, () => new SegmentSwap(this.#log, group, file).finish());
       // The swap itself counts as one change. Any other means that the log was changed during its syncs.
       this.#knownChanges++;
       if (this.#changes !== this.#knownChanges || status.isOver) throw new CompactionAborted(interrupted);
@@ -372,47 +388,80 @@ class Compaction {
     return file.sizeBytes;
   }
 
+  get #expiryLimit(): Offset {
+    return this.#log.segments.copies.expiryLimit(this.#log.clock.monotonicMs());
+  }
+
+  /** Whether the batch's tombstones, or its marker, may be removed now. */
+  #isExpiring(batch: Uint8Array): boolean {
+    if (!hasDeleteHorizon(batch, 0) || this.#options.nowMs < batchBaseTimestamp(batch, 0)) return false;
+    const isNeeded = batchLastOffset(batch, 0) >= this.#expiryLimit;
+    if (isNeeded) sometimes('log: expiry waits for a follower that is copying');
+    return !isNeeded;
+  }
+
   /** Returns the compacted batch, or null if the batch is dropped. */
-  #compacted(batch: Uint8Array, file: CompactedFile): Uint8Array | null {
+  #compacted(batch: Uint8Array, file: CompactedFile, isExpiring: boolean): Uint8Array | null {
     const isAborted = this.#transactions.isAborted(batch);
-    if (isControlBatch(batch, 0)) return this.#compactedMarker(batch, file);
-    const kept = this.#keptRecords(batch, isAborted);
+    if (isControlBatch(batch, 0)) return this.#compactedMarker(batch, file, isExpiring);
+    const kept = this.#keptRecords(batch, isAborted, isExpiring);
     const isRemembered = this.#log.producers.isRetained(batchProducerId(batch, 0), batchLastOffset(batch, 0));
-    const result = kept ?? (isRemembered ? withoutRecords(batch) : null);
+    const result = kept ?? (isRemembered ? withoutRecords(batch, this.#removalMarkOf(batch, isExpiring)) : null);
     if (result !== null) this.#transactions.onKept(result);
     return result;
   }
 
-  #keptRecords(batch: Uint8Array, isAborted: boolean): Uint8Array | null {
+  #removalMarkOf(batch: Uint8Array, isExpiring: boolean): number {
+    if (this.#options.hasRemovalMarks !== true) return removalMarks.unknown;
+    return isExpiring || mayHaveExpired(batch, this.#codecs) ? removalMarks.expired : removalMarks.superseded;
+  }
+
+  #keptRecords(batch: Uint8Array, isAborted: boolean, isExpiring: boolean): Uint8Array | null {
     const { dropBelow } = this.#range;
     if (dropBelow !== undefined) return batchLastOffset(batch, 0) < dropBelow ? null : batch;
     if (isAborted || this.#offsetMap.areAllSuperseded(batchBaseOffset(batch, 0), batchLastOffset(batch, 0))) return null;
-    return filterRecords(batch, this.#filterFor(batch));
+    return filterRecords(batch, this.#filterFor(batch, isExpiring));
   }
 
   /**
    * Compacts a transaction marker. A marker whose transaction has no batches left expires, unless it is the only record of its
    * producer's epoch (C5).
    */
-  #compactedMarker(batch: Uint8Array, file: CompactedFile): Uint8Array | null {
+  #compactedMarker(batch: Uint8Array, file: CompactedFile, isExpiring: boolean): Uint8Array | null {
     // Always keep the control batch that resets all producer state at the end of a mirrored log. A replica that rebuilds its
     // producer state from the log needs it.
     if (batchProducerId(batch, 0) === everyProducerId) return batch;
-    // A trim keeps every marker, because the producer snapshot at the segment's start may have the transaction open.
-    if (this.#transactions.onMarker(batch) || this.#range.dropBelow !== undefined) {
+    const hasBatches = this.#transactions.onMarker(batch);
+    // A trim keeps every marker, because it expires nothing.
+    if (this.#range.dropBelow !== undefined || this.#endsTransactionOfSnapshot(batch, file.baseOffset) || hasBatches) {
       const aborted = this.#transactions.abortedBy(batch);
       if (aborted !== undefined) file.aborted.append(aborted);
       return batch;
     }
     if (this.#log.producers.isKnownByMarkerOnly(batchProducerId(batch, 0), batchProducerEpoch(batch, 0))) return batch;
-    const isDue = hasDeleteHorizon(batch, 0) && this.#options.nowMs >= batchBaseTimestamp(batch, 0);
-    return isDue ? null : filterRecords(batch, { ...this.#filterFor(batch), retains: () => true, isExpirable: true });
+    return isExpiring ? null : filterRecords(batch, { ...this.#filterFor(batch, false), retains: () => true, isExpirable: true });
   }
 
-  #filterFor(batch: Uint8Array): RecordFilter {
+  /**
+   * Whether the producer snapshot at the start of the group has the marker's transaction open. Once retention has deleted the
+   * earlier segments, a new replica begins with that snapshot, and without the marker the transaction would never end there.
+   */
+  #endsTransactionOfSnapshot(marker: Uint8Array, groupOffset: Offset): boolean {
+    if (this.#openInSnapshot === null) {
+      const { producers, segments, clock } = this.#log;
+      const state = producers.emptyCopy();
+      const limit = Math.max(groupOffset, segments.startOffset);
+      state.readNewestSnapshot(producers.snapshots, { limit, firstOffset: groupOffset, nowMs: clock.wallMs() });
+      const producerIds = new Set(state.transactionalProducers().map(({ producerId }) => producerId));
+      this.#openInSnapshot = { offset: state.endOffset, producerIds };
+    }
+    const { offset, producerIds } = this.#openInSnapshot;
+    return batchBaseOffset(marker, 0) >= offset && producerIds.delete(batchProducerId(marker, 0));
+  }
+
+  #filterFor(batch: Uint8Array, areTombstonesExpired: boolean): RecordFilter {
     const { nowMs } = this.#options;
     const baseOffset = batchBaseOffset(batch, 0);
-    const areTombstonesExpired = hasDeleteHorizon(batch, 0) && nowMs >= batchBaseTimestamp(batch, 0);
     return {
       codecs: this.#codecs,
       limits: this.#inflateLimits,
@@ -435,9 +484,10 @@ function* batchesOf(chunks: readonly Uint8Array[]): Generator<Uint8Array> {
 }
 
 /** Returns a copy of the batch with its offsets, sequence numbers and timestamp, but no records. */
-function withoutRecords(batch: Uint8Array): Uint8Array {
+function withoutRecords(batch: Uint8Array, removalMark: number): Uint8Array {
   return encodeBatch({
     records: [],
+    baseTimestamp: removalMark,
     baseOffset: batchBaseOffset(batch, 0),
     lastOffset: batchLastOffset(batch, 0),
     leaderEpoch: batchLeaderEpoch(batch, 0),

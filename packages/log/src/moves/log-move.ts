@@ -147,6 +147,7 @@ export class LogMove {
         copy.truncateFullyAndStartAt(offset, snapshot);
       }
     }
+    log.current.segments.wasEmptied = false;
     if (log.logStartOffset <= copy.logStartOffset) return;
     // Drop the records that the source log has deleted in the meantime.
     copy.advanceLogStartOffset(log.logStartOffset, copy.logEndOffset);
@@ -158,7 +159,8 @@ export class LogMove {
     const { log, copy } = this.#options;
     const { logStartOffset, logEndOffset } = copy;
     if (logStartOffset === logEndOffset) return logEndOffset === log.logStartOffset ? logEndOffset : null;
-    if (logEndOffset < log.logStartOffset) return null;
+    // A log that was emptied and fetched again may lack tombstones that the copy's older records need (B21).
+    if (logEndOffset < log.logStartOffset || log.current.segments.wasEmptied) return null;
     const epoch = copy.latestEpoch();
     // The copy's records predate leader epochs. They match the log only if its record at the same offset has no epoch either.
     if (epoch === null) return log.epochForOffset(logEndOffset - 1) === null ? Math.min(logEndOffset, log.logEndOffset) : null;

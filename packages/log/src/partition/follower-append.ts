@@ -4,6 +4,7 @@
 import { buggify, maxSafeOffset, sometimes, type Offset } from '@jackdaw/base';
 import {
   batchBaseOffset,
+  batchBaseTimestamp,
   batchLastOffset,
   batchLeaderEpoch,
   batchMaxTimestamp,
@@ -76,7 +77,14 @@ function trimLeadingEmptyBatch(batches: Uint8Array, offset: Offset): Uint8Array 
   const isHole = batchRecordsCount(batches, 0) === 0 && batchProducerId(batches, 0) < 0;
   if (!isHole || lastOffset < offset || !isValidCrc(batches, 0)) return batches;
   sometimes('log: follower ends inside of what its leader has compacted');
-  const hole = encodeBatch({ records: [], baseOffset: offset, lastOffset, leaderEpoch: batchLeaderEpoch(batches, 0) });
+  const hole = encodeBatch({
+    records: [],
+    baseOffset: offset,
+    lastOffset,
+    leaderEpoch: batchLeaderEpoch(batches, 0),
+    // Keep the batch's removal mark (`compaction/removal-marks.ts`).
+    baseTimestamp: batchBaseTimestamp(batches, 0),
+  });
   const rest = batches.subarray(endOfBatch(batches, 0));
   const result = new Uint8Array(hole.length + rest.length);
   result.set(hole);

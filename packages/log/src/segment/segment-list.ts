@@ -7,6 +7,7 @@
 import { assert, floorIndex, type Offset } from '@jackdaw/base';
 import { segmentSuffixes } from '../files/file-names.ts';
 import { FirstSegmentMarker } from '../files/first-segment-marker.ts';
+import { FollowerCopies } from './follower-copies.ts';
 import type { Segment, SegmentContext } from './segment.ts';
 
 /** Compaction removes at most this many segments in one step, because the files are renamed synchronously. */
@@ -36,6 +37,7 @@ export interface PendingSwap {
 export class SegmentList {
   readonly context: SegmentContext;
   readonly firstMarker: FirstSegmentMarker;
+  readonly copies = new FollowerCopies();
   /** The log start offset. Records below it are hidden even if still on disk. Only a truncation can lower it (B14). */
   startOffset: Offset = 0;
   /**
@@ -58,6 +60,11 @@ export class SegmentList {
   truncations = 0;
   /** How many of `truncations` were deletions by retention, which leave all remaining segments unchanged. */
   retentionDeletions = 0;
+  /**
+   * Set when all segments are removed, and cleared by a move to another log directory when it restarts its copy. The records that
+   * are fetched afterwards have the same offsets and epochs, but may be compacted further.
+   */
+  wasEmptied = false;
   /** While this is set, nothing but the swap may change or remove a sealed segment. */
   swap: PendingSwap | null = null;
   /** Sorted by base offset. */
@@ -144,6 +151,7 @@ export class SegmentList {
   /** Removes and returns the segments from `index` onward. */
   removeFrom(index: number): Segment[] {
     assert(this.swap === null, 'a log is truncated during a swap');
+    if (index === 0) this.wasEmptied = true;
     return this.#segments.splice(index);
   }
 

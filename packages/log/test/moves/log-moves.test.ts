@@ -269,6 +269,22 @@ test('B15: a log is not compacted during a move, because the copy could miss a t
   assert.notEqual(log.upkeep.compactionRange(startMs, 20), null);
 });
 
+test('B21: a move starts over if its log is emptied and fetched again meanwhile', async () => {
+  const { manager, log } = await withLog(new MemoryFs());
+  let isRefetched = false;
+  const throttle = async (): Promise<void> => {
+    if (isRefetched) return;
+    isRefetched = true;
+    // The leader has compacted the records away, and has the same offsets and epoch.
+    log.truncateFullyAndStartAt(0);
+    log.appendAsFollower(batchOf([], { baseOffset: 0, lastOffset: 19, leaderEpoch: 0 }));
+    log.appendAsFollower(batchOf(['new'], { baseOffset: 20, leaderEpoch: 0 }));
+  };
+  assert.equal((await move(manager, log, { ...unthrottled, throttle })).kind, 'moved');
+  assert.equal(log.logEndOffset, 21);
+  assert.doesNotMatch((await readAll(log)).toString(), /xxx/);
+});
+
 test('B7: a late recovery point checkpoint in the source directory does not affect the moved log', async () => {
   const fs = new MemoryFs();
   const held = holding(fs, '/one/recovery-point-offset-checkpoint.tmp');

@@ -414,6 +414,7 @@ const rarest: readonly string[] = [
   'broker: a stream opened during a ping',
   'broker: delivery delay removed',
   'broker: elected in an epoch that its log has reached',
+  'broker: follower has missed an expired tombstone or marker',
   'broker: groups given up while they were loaded',
   'fault: a connection breaks while a snapshot is sent over it',
   'fault: a connection is reset with bytes under way',
@@ -469,6 +470,8 @@ export const sometimesCatalogue: RequiredPoints = new Map([
 /** The points that 5,000 seeds do not reach, by the test file in `packages/` that must reach them instead. */
 export const pointsOfTests: Readonly<Record<string, readonly string[]>> = {
   'broker/dist/test/core/replica/directory-moves.test.js': ['broker: copy of a log could not follow it'],
+  'log/dist/test/compaction/expired-records.test.js': ['log: expiry waits for a follower that is copying'],
+  'log/dist/test/partition/former-log.test.js': ['log: former log restored'],
   'log/dist/test/moves/log-moves.test.js': [
     'log: copy lost while it was about to take the place of its log',
     'log: copy takes the place of a log that is gone',

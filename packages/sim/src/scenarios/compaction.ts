@@ -41,9 +41,7 @@ export const compactionsCutShort: Scenario = {
       faults: faultsOf(prng, faults),
       settings: {
         ...settings,
-        // Keep tombstones for longer than any replica is down, because a replica that missed a tombstone would keep the deleted
-        // record.
-        'log.cleaner.delete.retention.ms': '86400000',
+        'log.cleaner.delete.retention.ms': prng.chance(0.5) ? '86400000' : '200',
         // Limit the cleaner's key map to a few keys.
         ...(prng.chance(0.2) ? { 'log.cleaner.dedupe.buffer.size': '100' } : {}),
       },
@@ -74,7 +72,35 @@ function isCompacting({ services, disk }: SimNode): boolean {
   return isThere && disk.list(directory).some((name) => name.endsWith('.cleaned'));
 }
 
-/** No faults, so that tombstones can safely expire quickly. */
+const absences: readonly FaultKind[] = ['kill', 'power-cut', 'stop', 'isolate'];
+
+/**
+ * Brokers are away for longer than `delete.retention.ms` while keys are deleted and transactions end (B21). A short failure
+ * follows each return, when the replica may be copying the log afresh.
+ */
+export const returningReplicas: Scenario = {
+  name: 'compaction/returning-replicas',
+  reaches: ['broker: follower has missed an expired tombstone or marker'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(
+      prng,
+      [600, 2_400].flatMap((atMs) => [
+        [pick(prng, absences), 'any', atMs, atMs + 100, 1_200] as const,
+        [pick(prng, ['kill-at-effect', 'power-cut', 'kill']), 'any', atMs + 1_300, atMs + 1_500, 100] as const,
+      ]),
+    ),
+    settings: {
+      ...settings,
+      'log.cleaner.delete.retention.ms': '100',
+      'log.index.size.max.bytes': '256',
+      'transaction.state.log.num.partitions': '1',
+    },
+    topics: topicsOf(prng, 3, 1),
+    workload: { ...ledger, hasErasures: true },
+  })),
+};
+
+/** Tombstones expire quickly while all replicas are in sync. */
 export const expiringTombstones: Scenario = {
   name: 'compaction/tombstones',
   reaches: ['log: compacted'],

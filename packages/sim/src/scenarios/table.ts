@@ -82,6 +82,7 @@ const table: readonly (readonly [weight: number, scenario: Scenario])[] = [
   [4, corruption.oldImages],
   [3, compaction.compactionsCutShort],
   [1, compaction.expiringTombstones],
+  [2, compaction.returningReplicas],
   [5, transactions.killedTransactionCoordinators],
   [2, transactions.lateTransactionRequests],
   [3, transactions.rewrittenLogs],

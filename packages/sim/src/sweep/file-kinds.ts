@@ -29,6 +29,8 @@ export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
   ['.log.cleaned', optional(/^\d{20}\.log\.cleaned$/)],
   ['.salvage', optional(/^(\d{20}\.(\d+|synced|index|txnindex)|journal|lost)\.salvage$/)],
   ['.gap', optional(/^\d{20}\.\d+\.gap$/)],
+  ['.former', optional(/^\d{20}\.\d+\.former$/)],
+  ['.jackdaw-former-log', optional(/^\.jackdaw-former-log$/)],
   ['.jackdaw-first-segment', optional(/^\.jackdaw-first-segment\./)],
   ['.jackdaw-recreated', optional(/^\.jackdaw-recreated$/)],
   ['.damaged', optional(/^\d{20}\.damaged$/)],

@@ -9,6 +9,7 @@ import { mayLose } from '../cluster/plan.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import { withRetries, pauseOf, type WorkloadContext } from './context.ts';
 import { compactedTopic } from './plan.ts';
+import { openProducer } from './transactors.ts';
 
 const topic = compactedTopic;
 const partition = 0;
@@ -18,6 +19,9 @@ const keys = 5;
  * truncation, the key's previous value must still exist.
  */
 const rareKeys = 20;
+/** The number of keys that are written between a key's only value and its tombstone. */
+const closingKeys = 15;
+const meanTransactionMs = 80;
 const hastyMs = 400;
 const meanPauseMs = 20;
 const maxBurst = 4;
@@ -58,7 +62,11 @@ class Ledger {
     const producer = this.#newProducer(cluster, timeoutMs);
     const hasty = this.#newProducer(cluster, hastyMs);
     const sends: Promise<void>[] = [];
-    while (!this.#context.isDraining) {
+    const hasErasures = this.#context.plan.workload.hasErasures === true;
+    if (hasErasures) sends.push(this.#transact(cluster));
+    for (let round = 0; !this.#context.isDraining; round++) {
+      if (hasErasures) sends.push(this.#send(producer, `closed-${round}`, 'private'));
+      if (hasErasures && round >= closingKeys) sends.push(this.#send(producer, `closed-${round - closingKeys}`, null));
       for (let left = prng.between(1, maxBurst); left > 0; left--) sends.push(this.#write(producer));
       const rare = { topic, partition, key: `rare-${prng.below(rareKeys)}`, value: `${this.#sequence++}` };
       if (prng.chance(0.5)) sends.push(hasty.send(rare).then(ignore, ignore));
@@ -103,12 +111,40 @@ class Ledger {
     }
   }
 
-  async #write(producer: Producer, account = this.#client.prng.below(keys)): Promise<void> {
+  /**
+   * Keeps a transaction open most of the time, so that a replica that goes down misses its marker. Each has a key of its own,
+   * which makes a wrong outcome visible when the replicas are compared.
+   */
+  async #transact(cluster: Cluster): Promise<void> {
     const { prng } = this.#client;
-    const key = `account-${account}`;
-    const value = prng.chance(0.2) ? null : `balance-${this.#sequence++}`;
+    for (let isSettled = false; !isSettled;) {
+      try {
+        // Opening the producer aborts the transaction that a failure has left open.
+        const producer = await openProducer(this.#client, cluster, 'ledger');
+        while (!this.#context.isDraining) {
+          producer.begin();
+          await producer.send({ topic, partition, key: `draft-${this.#sequence++}`, value: 'draft' });
+          await this.#client.sleep(pauseOf(prng, meanTransactionMs));
+          await (prng.chance(0.6) ? producer.abort() : producer.commit());
+        }
+        await producer.close();
+        isSettled = true;
+      } catch (error) {
+        this.#context.recordError(this.#client.name, error, 'write transactions');
+        await this.#client.sleep(meanPauseMs);
+      }
+    }
+  }
+
+  #write(producer: Producer, account = this.#client.prng.below(keys)): Promise<void> {
+    return this.#send(producer, `account-${account}`, this.#client.prng.chance(0.2) ? null : `balance-${this.#sequence++}`);
+  }
+
+  async #send(producer: Producer, key: string, value: string | null): Promise<void> {
     try {
       const { offset } = await producer.send({ topic, partition, key, value });
+      // The acknowledgement of a late retry has no offset.
+      if (offset < 0) this.#doubtful.add(key);
       if (offset > (this.#written.get(key)?.offset ?? -1)) this.#written.set(key, { offset, value });
     } catch (error) {
       this.#doubtful.add(key);

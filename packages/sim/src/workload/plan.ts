@@ -61,6 +61,8 @@ export interface WorkloadPlan {
   readonly hasTenant: boolean;
   /** Whether a client maintains a table in a compacted topic. */
   readonly hasLedger?: boolean;
+  /** Whether that client also deletes keys for good, and writes transactions, most of which it aborts. */
+  readonly hasErasures?: boolean;
   /** Whether an operator starts and cancels partition reassignments. */
   readonly hasMover?: boolean;
   /** Whether an operator moves replicas between each broker's two log directories. */

@@ -20,6 +20,7 @@ import type { ElectionMessage, FollowerMessage, OpenFetchMessage, PositionMessag
 import type { Partition, PartitionListener } from './partition.ts';
 import type { PartitionPush } from '../../runtime/rpc/push-codec.ts';
 import type { PacedThrottle } from './paced-throttle.ts';
+import type { RecopyCheck } from './recopy-check.ts';
 import { SendDebt } from './send-debt.ts';
 
 /** The maximum unacknowledged bytes in flight to one follower. */
@@ -62,6 +63,7 @@ export interface FollowerStreamOptions {
   readonly onElection: (partition: Partition, followerId: NodeId, election: ElectionMessage) => void;
   readonly onBytesSent: (partition: Partition, bytes: number, to: NodeId) => void;
   readonly throttle: Pick<PacedThrottle, 'allowedBytes' | 'pauseMs' | 'record'>;
+  readonly recopyCheck: Pick<RecopyCheck, 'onOpened' | 'onPosition' | 'mustRecopy'>;
 }
 
 interface Fetch {
@@ -226,8 +228,8 @@ export class FollowerStream {
     this.#accept(open, partition, leader);
   }
 
-  /** Sends OFFSET_OUT_OF_RANGE with the producer state at the log start, which the follower cannot rebuild from the log (C1). */
-  async #sendOutOfRange(handle: number, partition: Partition): Promise<void> {
+  /** Sends the error with the producer state at the log start, which the follower cannot rebuild from the log (C1). */
+  async #sendOutOfRange(handle: number, partition: Partition, error: ErrorCode = ErrorCode.OFFSET_OUT_OF_RANGE): Promise<void> {
     const { leader, log } = partition;
     if (leader === null || log === null) return this.#sendError(handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     try {
@@ -235,11 +237,11 @@ export class FollowerStream {
       if (partition.leader !== leader) this.#sendError(handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
       else {
         // If the log start has advanced meanwhile, the follower's next fetch is simply out of range again.
-        const push = pushOf(handle, partition, { error: ErrorCode.OFFSET_OUT_OF_RANGE });
+        const push = pushOf(handle, partition, { error });
         this.#queue({ ...push, logStartOffset: offset, producers: snapshot }, snapshot?.length ?? 0);
       }
-    } catch (error) {
-      if (!(error instanceof StorageError)) throw error;
+    } catch (cause) {
+      if (!(cause instanceof StorageError)) throw cause;
       this.#sendError(handle, ErrorCode.KAFKA_STORAGE_ERROR, partition);
     }
     this.#scheduleFlush();
@@ -271,6 +273,7 @@ export class FollowerStream {
     this.#fetches.set(open.handle, fetch);
     partition.listen(fetch.listener);
     if (fetch.progress !== undefined) fetch.progress.openFetches++;
+    this.#options.recopyCheck.onOpened(fetch, this.#brokerId, open);
     this.#report(fetch, open);
     this.#markDirty(fetch);
     this.#markBounds(fetch, urgentBoundsDelayMs);
@@ -304,6 +307,7 @@ export class FollowerStream {
       },
       this.#options.clock.monotonicMs(),
     );
+    this.#options.recopyCheck.onPosition(fetch, this.#brokerId, durableOffset);
     fetch.partition.startCheck?.onPosition(fetch.leader, this.#brokerId, logStartOffset);
     if (!fetch.leader.committedIsr.has(this.#brokerId)) this.#options.onPosition(fetch.partition, fetch.leader);
   }
@@ -518,6 +522,12 @@ export class FollowerStream {
       return this.#markDirty(fetch);
     }
     if (result.sizeBytes === 0) return;
+    if (this.#options.recopyCheck.mustRecopy(fetch, this.#brokerId, fetch.nextOffset, result.chunks)) {
+      sometimes('broker: follower has missed an expired tombstone or marker');
+      this.#closeFetch(fetch);
+      void this.#sendOutOfRange(fetch.handle, fetch.partition, ErrorCode.POSITION_OUT_OF_RANGE);
+      return;
+    }
     assert(fetch.partition.leader === fetch.leader, 'records are pushed only in the leader epoch of their fetch (A7)');
     assert(!fetch.isClosed, 'a closed fetch takes no bytes of the window, which nothing would release');
     fetch.nextOffset = result.nextOffset;

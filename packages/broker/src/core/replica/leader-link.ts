@@ -54,6 +54,8 @@ export interface LeaderLinkOptions {
   readonly onTruncated: (partition: Partition, plan: Truncation, formerEndOffset: number) => void;
   /** Whether the truncation is allowed. If not, the replica keeps its log and stops following (A6). */
   readonly mayTruncate: (partition: Partition, plan: Truncation) => boolean;
+  /** Called right before the log is emptied to be copied afresh (B21). */
+  readonly beforeRecopy: (partition: Partition) => void;
   /** The replica's unconfirmed log start offset is above the leader's, so it hides records that were never deleted. */
   readonly onWrongStart: (partition: Partition, leaderStartOffset: number) => void;
   readonly onFailure: (partition: Partition, error: unknown) => void;
@@ -288,7 +290,8 @@ export class LeaderLink {
     try {
       if (isStartWrong && isOver) this.#reopenLater(fetch);
       else if (push.diverging !== null) this.#truncate(fetch, fetch.follower.planTruncation(push.diverging));
-      else if (push.error === ErrorCode.OFFSET_OUT_OF_RANGE) this.#truncateOutOfRange(fetch, push);
+      else if (push.error === ErrorCode.OFFSET_OUT_OF_RANGE) this.#restart(fetch, fetch.follower.planOutOfRange(push), push);
+      else if (push.error === ErrorCode.POSITION_OUT_OF_RANGE) this.#restart(fetch, fetch.follower.planRecopy(push), push);
       else if (push.error !== ErrorCode.NONE) this.#reopenLater(fetch);
       else this.#onData(fetch, push);
     } catch (error) {
@@ -314,8 +317,7 @@ export class LeaderLink {
     return isWrong;
   }
 
-  #truncateOutOfRange(fetch: Fetch, push: PartitionPush): void {
-    const plan = fetch.follower.planOutOfRange(push);
+  #restart(fetch: Fetch, plan: Truncation | null, push: PartitionPush): void {
     // The leader's producer snapshot is valid only at its log start offset.
     const isAtStart = plan !== null && plan.isFull && plan.offset === push.logStartOffset;
     // Copy the producer snapshot, because the log may keep it and the push's buffer is reused.
@@ -328,6 +330,7 @@ export class LeaderLink {
     // A truncation needs synchronous fsyncs, which would freeze the whole broker for as long as the disk hangs.
     if (fetch.partition.log?.isDiskStalled === true) return this.#reopenLater(fetch);
     const formerEndOffset = fetch.follower.position().fetchOffset;
+    if (plan.isRecopy === true) this.#options.beforeRecopy(fetch.partition);
     fetch.follower.truncate(plan, producers);
     fetch.partition.visibility.onTruncated();
     this.#options.onTruncated(fetch.partition, plan, formerEndOffset);

@@ -38,6 +38,10 @@ export interface ReplicaEvents {
   onGapBlocked(partition: Partition, brokerIds: readonly NodeId[]): void;
   /** A corrupt log was truncated, and is being refetched from `offset`. */
   onRefetching(partition: Partition, offset: Offset): void;
+  /** The records from before the replica began to copy its log afresh cannot be kept until it has finished. */
+  onFormerLogLost(partition: Partition, cause: Error): void;
+  /** The replica was elected before it had copied its log afresh, and has taken back its former records, up to `endOffset`. */
+  onFormerLogRestored(partition: Partition, endOffset: Offset): void;
   onRemoved(partition: PartitionName): void;
   /** A stray partition directory was moved aside. */
   onQuarantined(name: string, keptAs: string | null, reason: string): void;

@@ -15,6 +15,7 @@ import { BusyPartitions } from './busy-partitions.ts';
 import { IncomingReplicaLimiter } from './incoming-replicas.ts';
 import { DeliveryDelay, type DeliveryDelayOptions } from './delivery-delay.ts';
 import { DueOffsets } from './due-offsets.ts';
+import { FormerLogs } from './former-logs.ts';
 import { logPositionOf, type LogPosition } from './log-position.ts';
 import { LogStartCheck } from './log-start-check.ts';
 import { guardGap, repairOnlyCopy } from './only-copy.ts';
@@ -35,6 +36,8 @@ export interface ReplicaManagerOptions extends ReplicaLogsOptions {
   readonly haveReassignmentsPriority?: () => boolean;
   /** False while this broker has lost, or may have lost, its cluster membership. */
   readonly mayAppend: () => boolean;
+  /** Whether every broker can copy a compacted log afresh when its leader asks for that (B21). */
+  readonly canRecopy: () => boolean;
   readonly follow: (partition: Partition, follower: PartitionFollower) => void;
   readonly unfollow: (partition: Partition) => void;
   readonly followerDurable: (partition: Partition) => void;
@@ -66,6 +69,7 @@ export class ReplicaManager implements PartitionHost {
   readonly #formerLeaders = new WeakSet<Partition>();
   readonly #incoming: IncomingReplicaLimiter;
   readonly #recreated: RecreatedReplicas;
+  readonly #formerLogs: FormerLogs;
   readonly #dueOffsets: DueOffsets;
   readonly #delayOptions: DeliveryDelayOptions;
   #isClosed = false;
@@ -78,6 +82,15 @@ export class ReplicaManager implements PartitionHost {
     this.#logs = new ReplicaLogs(options, (topicName, partition) => this.get(topicName, partition));
     this.#incoming = new IncomingReplicaLimiter(options);
     this.#recreated = new RecreatedReplicas(options.events);
+    this.#formerLogs = new FormerLogs({
+      nodeId: options.nodeId,
+      events: options.events,
+      isMetadataCurrent: () => this.#logs.isMetadataCurrent,
+      onRestored: (localReplica) => this.#reconcile(localReplica),
+      onFailure: (localReplica, error) => {
+        if (!localReplica.isRemoved && !this.#isClosed) this.onStorageFailure(localReplica, error);
+      },
+    });
     this.#dueOffsets = new DueOffsets(options);
     const { clock, timers, deliveryDelayMs: delayMsOf, isMirrored, followerDurable: onStored } = options;
     this.#delayOptions = { clock, timers, dueOffsets: this.#dueOffsets, delayMsOf, isMirrored, onStored };
@@ -90,6 +103,10 @@ export class ReplicaManager implements PartitionHost {
   /** Whether a replica that may be in an ELR started without its log. */
   get hasRecreatedLogs(): boolean {
     return !this.#recreated.isEmpty;
+  }
+
+  get canRecopy(): boolean {
+    return this.#options.canRecopy();
   }
 
   get(topicName: string, partition: number): Partition | undefined {
@@ -312,9 +329,15 @@ export class ReplicaManager implements PartitionHost {
       appendReplicated(log, batches);
     } catch (error) {
       if (error instanceof StorageError && log.isOffline) this.onStorageFailure(localReplica, error);
+      else if (error instanceof StorageError && error.kind === 'noSpace') this.#formerLogs.giveUp(localReplica, log, error);
       throw error;
     }
     if (log.durableOffset !== durableBefore) this.#options.followerDurable(localReplica);
+  }
+
+  /** Keeps a follower's records until it has copied its log afresh. */
+  beforeRecopy(localReplica: Partition): void {
+    if (localReplica.log !== null) this.#formerLogs.keep(localReplica, localReplica.log);
   }
 
   /** Starts queued incoming replicas, and retries logs that did not fit on a full disk (B10). Call it periodically. */
@@ -353,6 +376,7 @@ export class ReplicaManager implements PartitionHost {
       if (strays.length > 0) this.#options.events.onStraysUnused(localReplica, strays, log);
       if (log.upkeep.hasSalvage) await this.#logs.settleSalvage(localReplica, log);
       guardGap(localReplica, log, this.#options);
+      this.#formerLogs.onOpened(localReplica, log);
       localReplica.open(log, this.#options.logManager.highWatermarkCheckpoint(log));
       localReplica.visibility.onConfig();
     } catch (error) {
@@ -376,7 +400,7 @@ export class ReplicaManager implements PartitionHost {
   /** Returns null while the partition has a leader, because the log can then change, and while it is being opened or synced. */
   logPosition(topicId: string, partition: number): LogPosition | null {
     const replica = this.getById(topicId, partition);
-    if (replica === undefined || replica.leaderId >= 0) return null;
+    if (replica === undefined || replica.leaderId >= 0 || this.#formerLogs.isRestoring(replica)) return null;
     const awaiting = this.#logs.awaitingElection(replica);
     const log = replica.storageFailure === null ? (replica.log ?? awaiting?.log) : null;
     if (log === undefined) return null;
@@ -391,7 +415,9 @@ export class ReplicaManager implements PartitionHost {
     this.#dueOffsets.keepOnly(this.partitions());
     for (const localReplica of this.partitions()) {
       this.#recreated.check(localReplica);
-      if (localReplica.log !== null && this.#hasCorruptEpoch(localReplica, localReplica.log)) this.#reconcile(localReplica);
+      const { log } = localReplica;
+      if (log !== null && (this.#hasCorruptEpoch(localReplica, log) || this.#formerLogs.has(localReplica)))
+        this.#reconcile(localReplica);
     }
     await this.#logs.removeUnassigned();
   }
@@ -400,6 +426,7 @@ export class ReplicaManager implements PartitionHost {
   #reconcile(localReplica: Partition): void {
     if (localReplica.log === null || localReplica.storageFailure !== null || localReplica.isRemoved || this.#isClosed) return;
     const { state } = localReplica.desired;
+    if (!this.#formerLogs.settle(localReplica, localReplica.log)) return this.resign(localReplica);
     if (state.leader >= 0 && this.#checkCorruptEpoch(localReplica, localReplica.log, state)) return;
     if (state.leader === this.#options.nodeId) this.#lead(localReplica, localReplica.log, state);
     else if (state.leader >= 0) this.#followLeader(localReplica, localReplica.log, state);
@@ -464,6 +491,7 @@ export class ReplicaManager implements PartitionHost {
     if (localReplica.damagedFrom === null) log.confirmStart();
     this.#options.unfollow(localReplica);
     this.#formerLeaders.add(localReplica);
+    if (localReplica.leader?.leaderEpoch !== state.leaderEpoch - 1) log.current.segments.copies.clear();
     if (!localReplica.hasReplicated && log.logEndOffset > 0 && state.replicas.length > 2) {
       const onAdopted = (formerStartOffset: Offset): void => this.#options.events.onStartAdopted(localReplica, formerStartOffset);
       localReplica.startCheck ??= new LogStartCheck(localReplica, log.logEndOffset, onAdopted);

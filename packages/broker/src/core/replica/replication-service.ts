@@ -30,7 +30,15 @@ export interface ReplicationServiceOptions {
   readonly leader: Omit<FollowerStreamOptions, 'clusterId' | 'clock' | 'scheduler' | 'writer'>;
   readonly follower: Pick<
     LeaderLinkOptions,
-    'maxRetryMs' | 'append' | 'onTruncated' | 'mayTruncate' | 'onWrongStart' | 'onFailure' | 'onStreamEnd' | 'pauseAfter'
+    | 'maxRetryMs'
+    | 'append'
+    | 'onTruncated'
+    | 'mayTruncate'
+    | 'beforeRecopy'
+    | 'onWrongStart'
+    | 'onFailure'
+    | 'onStreamEnd'
+    | 'pauseAfter'
   >;
 }
 

@@ -90,6 +90,7 @@ export class LogCleaner {
       codecs,
       maxKeys,
       random: platform.random,
+      hasRemovalMarks: broker.replicas.canRecopy,
       slicer: pacer,
       throttle: pacer.throttle,
       waitForMemory: async () => await platform.batchMemory?.whenAvailable(),

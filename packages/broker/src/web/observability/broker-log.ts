@@ -179,11 +179,20 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       .debug({ ...idsOf(partition), leader: state.leader, leaderEpoch: state.leaderEpoch }, 'became follower');
   }
 
-  onTruncated(partition: Partition, { offset, isBelowHighWatermark, isFull }: Truncation, formerEndOffset: number): void {
+  onTruncated(
+    partition: Partition,
+    { offset, isBelowHighWatermark, isFull, isRecopy }: Truncation,
+    formerEndOffset: number,
+  ): void {
     const logger = this.#loggers.of('replicas');
     const fields = { ...idsOf(partition), offset, formerEndOffset, belowHighWatermark: isBelowHighWatermark, full: isFull };
     if (isBelowHighWatermark) logger.error(fields, 'log truncated below the high watermark');
-    else if (offset < formerEndOffset && !partition.hasReplicated) {
+    else if (isRecopy === true) {
+      logger.warn(
+        fields,
+        'copying the log afresh: the leader has removed tombstones or transaction markers that this replica may have missed',
+      );
+    } else if (offset < formerEndOffset && !partition.hasReplicated) {
       logger.warn(
         fields,
         'log truncated after a restart: the leader lacks these records. They are above the saved high watermark, but that ' +
@@ -331,6 +340,22 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#damage?.onRefetching(partition);
     const fields = { ...idsOf(partition), offset, leader: partition.leaderId };
     this.#loggers.of('replicas').warn(fields, 'corrupt log truncated, refetching from the leader');
+  }
+
+  onFormerLogLost(partition: Partition, cause: Error): void {
+    this.#loggers
+      .of('replicas')
+      .warn({ ...idsOf(partition), err: cause }, 'cannot keep the former records of a log while it is copied afresh');
+  }
+
+  onFormerLogRestored(partition: Partition, endOffset: number): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        { ...idsOf(partition), endOffset },
+        'elected uncleanly before the log had been copied afresh, so this replica leads with its former records: keys ' +
+          'that were deleted after them exist again',
+      );
   }
 
   onFollowFailure(partition: Partition, error: unknown): void {

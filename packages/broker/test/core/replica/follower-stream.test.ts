@@ -126,6 +126,7 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
     onResponse: () => undefined,
     onElection: () => undefined,
     onBytesSent: () => undefined,
+    recopyCheck: { onOpened: () => undefined, onPosition: () => undefined, mustRecopy: () => false },
     throttle: {
       allowedBytes: () => throttle.left,
       pauseMs: () => 100,

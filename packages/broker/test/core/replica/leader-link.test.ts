@@ -35,6 +35,7 @@ function newLink(partitions: number) {
     append: () => undefined,
     onTruncated: () => undefined,
     mayTruncate: () => true,
+    beforeRecopy: () => undefined,
     onWrongStart: (_, leaderStartOffset) => void wrongStarts.push(leaderStartOffset),
     onFailure: () => undefined,
     onStreamEnd: () => undefined,
