@@ -1,5 +1,5 @@
 /**
- * Checks the outcome of a journal replay before the journal is deleted (B1). Every journaled batch must now be in its log, or
+ * Checks the outcome of a journal replay before the journal is deleted (B22). Every journaled batch must now be in its log, or
  * have been deleted, truncated or saved for the salvage.
  *
  * The check reads the segments, and does not rely on the replay's reasons for skipping a batch. It fails only if recovery has a

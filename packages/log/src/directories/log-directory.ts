@@ -93,7 +93,7 @@ const withoutCheckpoint = {
 
 type CheckpointName = keyof typeof withoutCheckpoint;
 
-/** A closed log that must not be served, because it lacks records that the journal had (B1). */
+/** A closed log that must not be served, because it lacks records that the journal had (B22). */
 export interface WithheldLog {
   readonly log: PartitionLog;
   /** The reason, and what the operator can do. */

@@ -181,7 +181,7 @@ export class FoundLogs {
     }
   }
 
-  /** Closes a log that lacks journaled records, and keeps it from being served or replaced by an empty one (B1). */
+  /** Closes a log that lacks journaled records, and keeps it from being served or replaced by an empty one (B22). */
   async #withhold(directory: LogDirectory, log: PartitionLog): Promise<void> {
     await log.close();
     // The broker's log abridges long errors, and names the partition and its directory in other fields.

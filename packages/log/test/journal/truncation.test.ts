@@ -49,7 +49,7 @@ const moments = {
 };
 
 for (const [what, truncate] of Object.entries(truncations)) {
-  test(`B3: a crash at any step of a truncation ${what} is no damage`, async () => {
+  test(`B23: a crash at any step of a truncation ${what} is no damage`, async () => {
     for (const [moment, prepare] of Object.entries(moments)) {
       for (const mode of ['processOnly', 'loseUnsynced'] as const) {
         for (let step = 0, isDone = false; !isDone; step++) {

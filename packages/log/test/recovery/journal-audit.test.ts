@@ -53,7 +53,7 @@ test('B1: a power cut at a roll loses no journaled record, whatever the default 
   }
 });
 
-test('B1: a log that lacks journaled records is withheld, and its records are kept', async () => {
+test('B22: a log that lacks journaled records is withheld, and its records are kept', async () => {
   const { disk, journaled } = await cutAtRoll();
   let isJournalLeftAtDamage = false;
   const onDamage = (): void => void (isJournalLeftAtDamage = disk.stat(`/data/${journalFiles[0]}`) !== null);
@@ -74,7 +74,7 @@ test('B1: a log that lacks journaled records is withheld, and its records are ke
   assert.deepEqual([log.logStartOffset, log.logEndOffset], [1, 6]);
 });
 
-test('B1: a withheld log starts empty once its directory is gone, and counts as lost', async () => {
+test('B22: a withheld log starts empty once its directory is gone, and counts as lost', async () => {
   const { disk } = await cutAtRoll();
   await (await open(disk, { mayHaveGaps: () => true })).shutdown({ brokerEpoch: 1 });
   await disk.moveDirectory('/data/t-0', '/elsewhere');
@@ -82,7 +82,7 @@ test('B1: a withheld log starts empty once its directory is gone, and counts as 
   assert.deepEqual([manager.missing, (await manager.getOrCreate(key, defaultLogConfig)).logEndOffset], [['/data/t-0'], 0]);
 });
 
-test('B1: a new topic with the name of a withheld log sets that log aside', async () => {
+test('B22: a new topic with the name of a withheld log sets that log aside', async () => {
   const { disk } = await cutAtRoll();
   const manager = await open(disk, { mayHaveGaps: () => true });
   assert.equal((await manager.getOrCreate(keyOf('t'), defaultLogConfig)).logEndOffset, 0);

@@ -75,7 +75,7 @@ export class RecentDamage {
     damage.replica = 'undecided';
   }
 
-  /** Recovery has withheld the log (B1). `isOffline` returns false once a new topic with the same name has replaced it. */
+  /** Recovery has withheld the log (B22). `isOffline` returns false once a new topic with the same name has replaced it. */
   onOfflineLog(partition: PartitionName, isOffline: () => boolean): void {
     this.#offline.push({ partition, foundMs: this.#clock.wallMs(), isOffline });
     this.#damage.delete(nameOf(partition));

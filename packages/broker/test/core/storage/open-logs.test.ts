@@ -132,7 +132,7 @@ test('B1: a power cut at a roll loses nothing if compaction is the default, in t
   }
 });
 
-test('B1: a withheld partition is logged, and stays in the health report', async () => {
+test('B22: a withheld partition is logged, and stays in the health report', async () => {
   // No Jackdaw broker has registered here, so recovery takes the gap in the offsets topic for the work of Kafka's log cleaner.
   const fs = await cutAtRoll('__consumer_offsets');
   const clock = new ManualClock();
