@@ -5,7 +5,6 @@
 import { durationMs, parseDuration, type ValidationError } from '@jackdaw/base';
 import { invalidTopicName, isInternalTopic } from '../topic-name.ts';
 import type { ConfigValue } from './config-key.ts';
-import type { ConfigView } from './config-view.ts';
 import { readKeyTable, type CustomRule } from './key-table.ts';
 
 const maxDelays = 100;
@@ -93,7 +92,7 @@ const deadLetterPrefixKey = 'errors.deadletterqueue.topic.name.prefix';
 export function unworkableScheduleProblem(
   topicName: string,
   overrides: ReadonlyMap<string, string>,
-  view: ConfigView,
+  view: { text(name: typeof deadLetterPrefixKey): string | null },
 ): ValidationError | null {
   const topic = scheduledTopicOf(overrides);
   if (topic === null) return null;

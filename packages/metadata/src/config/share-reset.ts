@@ -10,7 +10,9 @@ const maxSeconds = 2 ** 63;
 export function resetDurationMs(reset: string): number | null {
   const [, sign, ...parts] = byDuration.exec(reset) ?? [];
   if (sign === undefined) return null;
-  const [days = 0, hours = 0, minutes = 0, seconds = 0] = parts.map((part = '0') => Number(part.replace(',', '.')));
+  const [days = 0, hours = 0, minutes = 0, seconds = 0] = parts.map((part: string | undefined) =>
+    Number(part?.replace(',', '.') ?? 0),
+  );
   const totalSeconds = (sign === '-' ? -1 : 1) * (((days * 24 + hours) * 60 + minutes) * 60 + seconds);
   return totalSeconds >= 0 && totalSeconds <= maxSeconds ? Math.round(totalSeconds * 1_000) : null;
 }
