@@ -38,6 +38,17 @@ export function setRepeating(timers: Timers, intervalMs: number, callback: () =>
   return { cancel: () => timer.cancel() };
 }
 
+/** The longest delay of a JavaScript timer, almost 25 days. A timer with a longer one fires at once. */
+export const maxTimerMs = 2 ** 31 - 1;
+
+/** Waits for more than `maxTimerMs`, in several steps. */
+export function setLongTimer(timers: Timers, delayMs: number, callback: () => void): Timer {
+  let timer = timers.setTimer(maxTimerMs, () => {
+    timer = timers.setTimer(delayMs - maxTimerMs, callback);
+  });
+  return { cancel: () => timer.cancel() };
+}
+
 /** A clock for tests and the simulator that moves only when `advance` is called. */
 export class ManualClock implements Clock {
   #nowMs: number;

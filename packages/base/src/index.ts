@@ -6,7 +6,16 @@ export { abridged } from './abridged.ts';
 export { maxOf, minOf, pushAll } from './arrays.ts';
 export { assert, expectDefined, InvariantError, rethrowIfAssertion, unreachable } from './assert.ts';
 export { Backoff, exponentialBackoffMs } from './backoff.ts';
-export { ManualClock, setRepeating, type Clock, type Scheduler, type Timer, type Timers } from './clock.ts';
+export {
+  ManualClock,
+  maxTimerMs,
+  setLongTimer,
+  setRepeating,
+  type Clock,
+  type Scheduler,
+  type Timer,
+  type Timers,
+} from './clock.ts';
 export { canonicalDecimal, parseDecimal, type Decimal } from './decimal.ts';
 export { durationMs, parseDuration } from './duration.ts';
 export { asError, errorMessageOf, isErrorObject, shareAcrossCopies } from './error-message.ts';

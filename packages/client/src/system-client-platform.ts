@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto';
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { Timer } from '@jackdaw/base';
+import { maxTimerMs, setLongTimer, type Timer } from '@jackdaw/base';
 import type { Address, ClientPlatform, ConnectOptions } from './platform.ts';
 import { realTime } from './real-time.ts';
 
@@ -23,6 +23,7 @@ export const systemClientPlatform: ClientPlatform = {
 };
 
 function setTimer(delayMs: number, callback: () => void): Timer {
+  if (delayMs > maxTimerMs) return setLongTimer({ setTimer }, delayMs, callback);
   const timeout = realTime.setTimeout(callback, delayMs);
   return { cancel: () => realTime.clearTimeout(timeout) };
 }

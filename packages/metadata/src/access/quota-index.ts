@@ -76,8 +76,10 @@ export function connectionRates(quotas: ReadonlyMap<string, EntityQuotas>): (add
   for (const { entity, values } of quotas.values()) {
     const rate = values.get(connectionRateQuota);
     const [{ entityName } = { entityName: null }] = entity;
+    // Earlier releases accepted a rate just above 0, which admits no connection.
+    if (rate === undefined || rate < 1) continue;
     // Normalize the address, which can be written in several ways.
-    if (rate !== undefined) rates.set(entityName === null ? null : clientHost(entityName).text, rate);
+    rates.set(entityName === null ? null : clientHost(entityName).text, rate);
   }
   return (address) => rates.get(clientHost(address).text) ?? rates.get(null) ?? null;
 }

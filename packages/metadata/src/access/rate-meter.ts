@@ -44,7 +44,7 @@ export class RateMeter {
   /** The throttle time after which the average is back at the limit, or 0 if it is within the limit. */
   throttleTimeMs(limitPerSecond: number, nowMs: number): number {
     this.#advance(nowMs);
-    return Math.max(0, Math.round((this.#total * 1_000) / limitPerSecond - this.#elapsedMs(nowMs)));
+    return toThrottleTime((this.#total * 1_000) / limitPerSecond - this.#elapsedMs(nowMs));
   }
 
   /** The full windows plus the elapsed part of the current one. A new meter is treated as having been idle. */
@@ -90,15 +90,22 @@ export class TokenBucket {
 
   /** The time until the balance is no longer negative, or 0 if tokens remain. */
   throttleTimeMs(limitPerSecond: number, nowMs: number): number {
-    return Math.max(0, Math.round((-this.#fill(limitPerSecond, nowMs) / limitPerSecond) * 1_000));
+    return toThrottleTime((-this.#fill(limitPerSecond, nowMs) / limitPerSecond) * 1_000);
   }
 
   #fill(limitPerSecond: number, nowMs: number): number {
     const { count, lengthMs } = this.#windows;
-    const capacity = (limitPerSecond * count * lengthMs) / 1_000;
-    const refill = (limitPerSecond * (nowMs - this.#filledMs)) / 1_000;
+    // A quota may be infinite, which would make the refill NaN if no time has passed.
+    const rate = Math.min(limitPerSecond, Number.MAX_SAFE_INTEGER);
+    const capacity = (rate * count * lengthMs) / 1_000;
+    const refill = (rate * (nowMs - this.#filledMs)) / 1_000;
     this.#tokens = this.#tokens === null ? capacity : Math.min(capacity, this.#tokens + refill);
     this.#filledMs = nowMs;
     return this.#tokens;
   }
+}
+
+/** A response carries the throttle time as an int32, which a tiny quota can exceed. */
+function toThrottleTime(ms: number): number {
+  return Math.min(Math.max(0, Math.round(ms)), 2 ** 31 - 1);
 }

@@ -101,7 +101,7 @@ function invalidQuota(keys: ReadonlyMap<string, QuotaKey>, name: string, value: 
   if (key.type === 'double') return null;
   if (key.type === 'int' && value > int32Max) return `Proposed value for ${name} is too large for an INT.`;
   if (value > Number.MAX_SAFE_INTEGER && value > 2 ** 63) return `Proposed value for ${name} is too large for a LONG.`;
-  return value % 1 > wholeTolerance ? `${name} cannot be a fractional value.` : null;
+  return value < 1 || value % 1 > wholeTolerance ? `${name} cannot be a fractional value.` : null;
 }
 
 /** Formats an entity like Kafka's `ClientQuotaEntity.toString`. */

@@ -12,6 +12,8 @@ const minApiMemoryBytes = 512 * mebibyte;
 const loadedProcessBytes = 160 * mebibyte;
 const validationThreadBytes = 32 * mebibyte;
 const dedupeBufferKey = 'log.cleaner.dedupe.buffer.size';
+/** Kafka has the same cap. Half of the memory is a second one, because a failed allocation would recur after every restart. */
+const maxDedupeBufferBytes = 2 ** 31 - 1;
 /**
  * The memory that a broker needs for each byte of its largest batch. A batch is copied several times when it is received,
  * decompressed, rewritten, replicated and read over HTTP.
@@ -26,7 +28,7 @@ export function limitsOf(view: ConfigView, platform: Pick<Platform, 'clock' | 'm
 /** Returns the size of the log cleaner's key map. Its default shrinks below 1 GiB, where the process needs most of the rest. */
 export function dedupeBufferBytes(view: ConfigView, memoryBytes: number): number {
   const bytes = view.number(dedupeBufferKey);
-  if (view.isSetByName(dedupeBufferKey)) return bytes;
+  if (view.isSetByName(dedupeBufferKey)) return Math.min(bytes, maxDedupeBufferBytes, Math.floor(memoryBytes / 2));
   return Math.min(bytes, Math.floor(Math.max(memoryBytes / 16, (memoryBytes - 512 * mebibyte) / 4)));
 }
 

@@ -1,9 +1,10 @@
 /** Node's timers and event loop. */
-import { beginWork, endWork, TurnScheduler, type Scheduler } from '@jackdaw/base';
+import { beginWork, endWork, maxTimerMs, setLongTimer, TurnScheduler, type Scheduler } from '@jackdaw/base';
 import { systemClock } from './system-clock.ts';
 
 export const systemScheduler: Scheduler = {
   setTimer(delayMs, callback) {
+    if (delayMs > maxTimerMs) return setLongTimer(systemScheduler, delayMs, callback);
     const timer = setTimeout(run, delayMs, callback);
     return { cancel: () => clearTimeout(timer) };
   },

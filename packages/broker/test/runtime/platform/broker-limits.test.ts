@@ -81,3 +81,9 @@ test("the cleaner's map, the request pool and the caches shrink on a small broke
     [4, 8, 16, 16],
   );
 });
+
+test("a huge log.cleaner.dedupe.buffer.size is capped at 2 GiB and at half of the broker's memory", () => {
+  const view = new ConfigView(new Map([['log.cleaner.dedupe.buffer.size', '9223372036854775807']]));
+  assert.equal(dedupeBufferBytes(view, 1_024 * mebibyte), 512 * mebibyte);
+  assert.equal(dedupeBufferBytes(view, 16_384 * mebibyte), 2 ** 31 - 1);
+});
