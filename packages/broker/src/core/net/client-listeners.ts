@@ -26,6 +26,7 @@ const maxUnreadResponseBytes = 64 * 1024;
  */
 const bytesPerWaitingConnection = 100 * 1024;
 const minWaitingConnections = 1_000;
+const connectionLimitKey = /^(listener\.name\..+\.)?max\.connections/;
 
 export interface ClientListenersOptions {
   readonly view: BrokerConfig['view'];
@@ -113,6 +114,8 @@ function limitedSockets({ view, platform, limits, connectionRateOf, onRejected }
   const quotas: ConnectionQuotas = {
     connections: limits.ledgerOf('connections'),
     maxConnectionsOf: (address) => overrides()?.get(address) ?? view.number('max.connections.per.ip'),
+    hasDynamicLimit: () =>
+      [...view.layers.dynamicBroker.keys(), ...view.layers.dynamicDefault.keys()].some((name) => connectionLimitKey.test(name)),
     perSecond: () => view.number('max.connection.creation.rate'),
     perSecondOf: connectionRateOf,
     windows: { count: view.number('quota.window.num'), lengthMs: 1_000 * view.number('quota.window.size.seconds') },

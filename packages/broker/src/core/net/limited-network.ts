@@ -4,11 +4,12 @@
  *
  * A connection over a count limit is closed immediately. One that exceeds its address's rate quota is closed after a delay, so
  * that the client does not reconnect at once. Above `max.connection.creation.rate`, connections are delayed instead (KIP-402,
- * KIP-612).
+ * KIP-612). A limit that was set dynamically leaves a reserve for correcting it (see `reserved-connections.ts`).
  */
 import { Ledger, LruMap, type Clock, type Timers } from '@jackdaw/base';
 import { clientHost, RateMeter, type MeterWindows } from '@jackdaw/metadata';
-import type { ClientSocket, SocketNetwork } from '../../runtime/platform/socket-network.ts';
+import type { ClientSocket, ListenOptions, SocketNetwork } from '../../runtime/platform/socket-network.ts';
+import { ReservedConnections } from './reserved-connections.ts';
 
 export interface ConnectionQuotas {
   /**
@@ -18,6 +19,8 @@ export interface ConnectionQuotas {
   readonly connections: Ledger;
   /** `max.connections.per.ip`, with its overrides. */
   readonly maxConnectionsOf: (address: string) => number;
+  /** Whether a dynamic config sets any of the limits on the number of connections. */
+  readonly hasDynamicLimit: () => boolean;
   /** `max.connection.creation.rate` */
   readonly perSecond: () => number;
   /** Returns the address's `connection_creation_rate` quota, or null for no limit. */
@@ -82,7 +85,7 @@ export function limitedNetwork(network: SocketNetwork, options: LimitedNetworkOp
 
 /** The limiter's state for one listener. */
 interface ListenerState {
-  readonly serve: (socket: ClientSocket) => void;
+  readonly serve: ListenOptions['onSocket'];
   /** Sockets that are being delayed, before they are either served or closed. */
   readonly held: Set<ClientSocket>;
   readonly own: ListenerQuotas;
@@ -96,9 +99,11 @@ class ConnectionLimiter {
   readonly #perAddress = new Ledger(Number.POSITIVE_INFINITY);
   readonly #all: RateMeter;
   readonly #meters = new LruMap<string, RateMeter>(maxMeters);
+  readonly #reserve: ReservedConnections;
 
   constructor(options: LimitedNetworkOptions) {
     this.#options = options;
+    this.#reserve = new ReservedConnections(options.timers);
     this.#all = new RateMeter(options.quotas.windows);
   }
 
@@ -110,7 +115,8 @@ class ConnectionLimiter {
     const fullReason = this.#fullReason(listener);
     const reason = fullReason ?? this.#addressReason(address);
     if (reason !== null) {
-      socket.destroy();
+      if (quotas.hasDynamicLimit() && this.#reserve.tryAdmit(socket)) serve(socket, true);
+      else socket.destroy();
       return onRejected(address, reason, fullReason !== null);
     }
     this.#count(socket, address, listener);
@@ -118,7 +124,9 @@ class ConnectionLimiter {
     const penaltyMs = this.#penaltyOf(address, nowMs);
     if (penaltyMs > 0) {
       onRejected(address, `connection_creation_rate=${quotas.perSecondOf(address)} exceeded`);
-      return this.#after(penaltyMs, socket, held, () => socket.destroy());
+      return this.#after(penaltyMs, socket, held, () =>
+        this.#reserve.tryAdmit(socket) ? serve(socket, true) : socket.destroy(),
+      );
     }
     listener.rate.record(1, nowMs);
     const listenerThrottleMs = listener.rate.throttleTimeMs(listener.own.perSecond(), nowMs);

@@ -13,6 +13,7 @@ import {
   type Timer,
 } from '@jackdaw/base';
 import { Connection, type ByteCounts, type ConnectionHandler, type ConnectionLimits } from './connection.ts';
+import { isAllowedInReserve } from './reserved-connections.ts';
 import { anonymous } from '../security/principal.ts';
 import type { ListenerGuard, SecuredSocket } from '../security/listener-guard.ts';
 import type { BoundServer, ClientSocket, SocketNetwork } from '../../runtime/platform/socket-network.ts';
@@ -129,7 +130,7 @@ export class Listener {
       host,
       port: this.port,
       backlog,
-      onSocket: (socket) => this.#onSocket(socket),
+      onSocket: (socket, isReserved = false) => this.#onSocket(socket, isReserved),
       onAcceptError: (error) => onRejected('-', `accept failed: ${error.message}`, true),
     });
     this.#boundPort = server.port;
@@ -155,7 +156,7 @@ export class Listener {
     await closed;
   }
 
-  #onSocket(socket: ClientSocket): void {
+  #onSocket(socket: ClientSocket, isReserved: boolean): void {
     TurnScheduler.of(this.#options).onAccepted();
     const ip = socket.remoteAddress;
     const reason = ip === undefined ? 'the client has already disconnected' : this.#rejectionReason(ip);
@@ -165,16 +166,16 @@ export class Listener {
       return;
     }
     const { guard } = this.#options;
-    if (guard === null) return this.#serve({ socket, principal: anonymous }, ip);
+    if (guard === null) return this.#serve({ socket, principal: anonymous }, ip, isReserved);
     this.#addUnauthenticated(socket, ip);
     guard.secure(socket, (secured) => {
       this.#removeUnauthenticated(socket);
-      if (secured !== null && !this.#isClosed) return this.#serve(secured, ip);
+      if (secured !== null && !this.#isClosed) return this.#serve(secured, ip, isReserved);
       secured?.socket.destroy();
     });
   }
 
-  #serve({ socket, principal }: SecuredSocket, ip: string): void {
+  #serve({ socket, principal }: SecuredSocket, ip: string, isReserved: boolean): void {
     const { guard } = this.#options;
     const beforeLogin = guard?.hasSasl === true ? { maxFrameBytes: guard.maxLoginFrameBytes } : null;
     const connection: Connection = new Connection(socket, {
@@ -190,7 +191,10 @@ export class Listener {
       handler: {
         isLarge: (frame) => this.#options.handler.isLarge(frame),
         mayOverlap: (frame) => this.#options.handler.mayOverlap(frame),
-        onRequest: (source, frame, slot) => this.#options.handler.onRequest(source, frame, slot),
+        onRequest: (source, frame, slot) => {
+          if (isReserved && !isAllowedInReserve(frame)) slot.abort('a connection beyond the limit can only change configs');
+          else this.#options.handler.onRequest(source, frame, slot);
+        },
         onClosed: (source, reason) => {
           this.#connections.delete(source);
           this.#removeUnauthenticated(source);

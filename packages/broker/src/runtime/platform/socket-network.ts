@@ -38,7 +38,8 @@ export interface ListenOptions {
   /** 0 picks a free port. */
   readonly port: number;
   readonly backlog: number;
-  readonly onSocket: (socket: ClientSocket) => void;
+  /** `isReserved` is true for a socket that is admitted beyond a connection limit, only to change configs. */
+  readonly onSocket: (socket: ClientSocket, isReserved?: boolean) => void;
   /** Called when accepting a connection fails, such as with EMFILE. The listener keeps running. */
   readonly onAcceptError: (error: Error) => void;
 }

@@ -53,6 +53,7 @@ async function networkWith(
         connections: new Ledger(1_000),
         maxConnectionsOf: () => 1_000,
         perSecond: () => 1_000,
+        hasDynamicLimit: () => false,
         perSecondOf: () => null,
         windows: { count: 11, lengthMs: 1_000 },
         ...changes,
@@ -166,4 +167,16 @@ test('per-IP overrides are parsed, and host names are rejected', () => {
   );
   assert.equal(perAddressLimits('localhost:5'), null);
   assert.equal(perAddressLimits('10.0.0.1'), null);
+});
+
+test('a dynamic limit admits a few local connections beyond it, for ten seconds', async () => {
+  const { connect, pass } = await networkWith({ maxConnectionsOf: () => 0, hasDynamicLimit: () => true });
+  assert.ok(connect('10.0.0.1').isDestroyed);
+  const [oldest, ...others] = Array.from({ length: 17 }, () => connect('127.0.0.1'));
+  assert.ok(oldest?.isDestroyed);
+  assert.ok(others.every(({ isDestroyed }) => !isDestroyed));
+  pass(10_000);
+  assert.ok(others.every(({ isDestroyed }) => isDestroyed));
+  const fromFile = await networkWith({ maxConnectionsOf: () => 0 });
+  assert.ok(fromFile.connect('127.0.0.1').isDestroyed);
 });
