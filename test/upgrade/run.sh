@@ -55,6 +55,10 @@ if git -C "$root" merge-base --is-ancestor ac2dc172 "$release"; then
   node "$root/dist/test/upgrade/power-cut.js" "$work/old" 10
   node "$root/dist/test/upgrade/crash-rollback.js" "$old"
 fi
+# Later releases reject the configs that this test stores.
+if [ "$(git -C "$root" rev-parse "$release")" = "$(git -C "$root" rev-parse 88a1cfc9e)" ]; then
+  node "$root/dist/test/upgrade/stored-configs.js" "$old"
+fi
 # Releases since 0.7.0 take partitions over from a stopping leader. This is too slow for the gate, which runs without --tls.
 if $has_tls && git -C "$root" merge-base --is-ancestor a10c06765 "$release"; then
   JACKDAW_FOLLOWER_PROGRAM=$old node --test --test-force-exit --test-name-pattern='hands over a backlog' \

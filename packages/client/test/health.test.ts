@@ -36,6 +36,7 @@ function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport>
       damage: [],
       droppedLogLines: 0,
       lastLogDropMs: 0,
+      ignoredConfigs: [],
       ...changes[nodeId - 1],
     };
     return changes[nodeId - 1] === null ? [] : [[nodeId, report] as const];
@@ -201,4 +202,21 @@ test('a replica that a reassignment is adding neither counts as missing nor hide
 
 test('the warning about dropped log lines ends after an hour', () => {
   assert.deepEqual(assessHealth(factsOf({}, [{ droppedLogLines: 7, lastLogDropMs: 6_000_000 }])), []);
+});
+
+test('an ignored config is reported once, with the command that removes it', () => {
+  const ignoredConfigs = [
+    { resourceType: 'broker', resourceName: '', name: 'log.roll.ms', reason: 'Too low' },
+    { resourceType: 'group', resourceName: "it's $x", name: 'a.b', reason: 'Too low' },
+    { resourceType: 'topic', resourceName: null, name: 'a.b', reason: 'Too low' },
+  ];
+  assert.deepEqual(
+    assessHealth(factsOf({}, [{ ignoredConfigs }, { ignoredConfigs }])).map(({ remedy }) => remedy),
+    [
+      'remove it with `jackdaw broker config unset default log.roll.ms`',
+      "remove it with `jackdaw group config unset 'it'\\''s $x' a.b`",
+      'find the topic with `jackdaw cluster health` as an administrator, and ' +
+        'remove it with `jackdaw topic config unset NAME a.b`',
+    ],
+  );
 });

@@ -1,6 +1,6 @@
 /**
  * DescribeHealth v0, which is Jackdaw-specific: this broker's health report. Any client may ask which broker it has reached. The
- * rest needs DESCRIBE on the cluster, and a topic is named only to a user who may describe it.
+ * rest needs DESCRIBE on the cluster, and a topic or a group is named only to a user who may describe it.
  */
 import { apis, clusterResourceName, ErrorCode, type DescribeHealthResponse } from '@jackdaw/protocol';
 import { to } from '../core/security/access-guard.ts';
@@ -8,6 +8,7 @@ import { defineHandler } from './dispatch/handler.ts';
 import { describeCluster } from './shared/authorized-operations.ts';
 
 const describeTopic = to('DESCRIBE', 'TOPIC');
+const describeGroup = to('DESCRIBE', 'GROUP');
 
 const empty: DescribeHealthResponse = {
   throttleTimeMs: 0,
@@ -34,17 +35,22 @@ const empty: DescribeHealthResponse = {
   damage: [],
   droppedLogLines: 0,
   lastLogDropMs: 0,
+  ignoredConfigs: [],
 };
 
 export const describeHealthHandler = defineHandler({
   api: apis.describeHealth,
-  access: ({ checkedByHandler }) => checkedByHandler(describeCluster, describeTopic),
+  access: ({ checkedByHandler }) => checkedByHandler(describeCluster, describeTopic, describeGroup),
   handle: async (broker, { wantsAddressCheck }, { access }) => {
     if (!access.wouldAllow(describeCluster, clusterResourceName)) {
       return { ...empty, clusterId: broker.clusterId(), nodeId: broker.nodeId };
     }
     const addresses = wantsAddressCheck ? await broker.health.checkAddresses() : {};
-    return { ...empty, ...broker.health.report((topic) => access.wouldAllow(describeTopic, topic)), ...addresses };
+    const report = broker.health.report(
+      (topic) => access.wouldAllow(describeTopic, topic),
+      (group) => access.wouldAllow(describeGroup, group),
+    );
+    return { ...empty, ...report, ...addresses };
   },
   errorResponse: (_request, { errorCode }) => ({ ...empty, errorCode }),
 });

@@ -17,6 +17,7 @@ import { FeatureHost } from '../features/host/feature-host.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { createFeatures } from './features.ts';
 import { HealthMonitor } from './health/health-monitor.ts';
+import { IgnoredConfigs } from './health/ignored-configs.ts';
 import type { Membership } from './membership.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
 import { PasswordResets } from './password-resets.ts';
@@ -89,7 +90,9 @@ export function assembleNode(environment: NodeEnvironment, { logManager, registr
   });
   const features = new FeatureHost(Object.values(featuresByName), replica.replicas);
   const maintenance = createMaintenance(environment, coreServices, replica, features);
-  const monitor = new HealthMonitor({ ...node, ...watches, services: coreServices, replica, maintenance });
+  const ignoredConfigs = new IgnoredConfigs(environment.config.nodeId, environment.config.view);
+  core.metadata.subscribe((delta, image) => ignoredConfigs.onMetadata(delta, image));
+  const monitor = new HealthMonitor({ ...node, ...watches, services: coreServices, replica, maintenance, ignoredConfigs });
   const validationPool = createValidationPool(environment);
   const appender = createAppender(coreServices, { replica, contact, features, validationPool, appendQueues });
   const services: BrokerServices = {

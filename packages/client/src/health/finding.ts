@@ -25,6 +25,7 @@ export type FindingKind =
   | 'low_disk'
   | 'damaged_data'
   | 'dropped_logs'
+  | 'ignored_config'
   | 'compaction_behind'
   | 'wrong_clock'
   | 'wrong_address'

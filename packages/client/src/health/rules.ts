@@ -2,6 +2,7 @@
 import type { SickBroker } from '../admin/sick-brokers.ts';
 import { addressFindings } from './address-rules.ts';
 import { clockFindings } from './clock-rules.ts';
+import { ignoredConfigFindings } from './config-rules.ts';
 import { cpuLimitRemedy, hasSlowDisk, isThrottled, throttlingText } from './cpu-rules.ts';
 import { damageFindings } from './damage-rules.ts';
 import { brokersNamed, failedDiskRemedy, partitionsHave, type HealthFinding, type HealthImpact } from './finding.ts';
@@ -37,6 +38,7 @@ export function assessHealth(facts: HealthFacts): HealthFinding[] {
     ...[...directoriesOf(facts)].flatMap(([nodeId, directories]) => directories.flatMap((one) => diskFindings(nodeId, one))),
     ...damageFindings(reports),
     ...droppedLogFindings(reports),
+    ...ignoredConfigFindings(reports),
   ];
   return findings.sort((a, b) => impacts.indexOf(a.impact) - impacts.indexOf(b.impact));
 }

@@ -1,7 +1,7 @@
 /** DescribeHealth, which is Jackdaw-specific: one node's identity, the state of its disks, and what its clients experience. */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
-import { array, boolean, int16, int32, int64, message, string, tagged } from '../schema.ts';
+import { array, boolean, int16, int32, int64, message, nullable, string, tagged } from '../schema.ts';
 
 const key = 20_051;
 
@@ -92,6 +92,18 @@ export const describeHealthResponse = message(
     /** The log lines that the node has dropped since it started, and the time of the latest. Both are 0 before release 0.8.0. */
     droppedLogLines: tagged(6, int64),
     lastLogDropMs: tagged(7, int64),
+    /** Some of the stored configs that brokers ignore, because their values are invalid. */
+    ignoredConfigs: tagged(
+      8,
+      array({
+        /** `broker`, `topic` or `group`. */
+        resourceType: string,
+        /** Empty for the default of all brokers. Null if the user may not describe the topic or the group. */
+        resourceName: nullable(string),
+        name: string,
+        reason: string,
+      }),
+    ),
   },
 );
 export type DescribeHealthResponse = Body<typeof describeHealthResponse>;

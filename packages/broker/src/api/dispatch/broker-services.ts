@@ -64,8 +64,8 @@ export interface ReassignmentThrottle {
 }
 
 export interface HealthReporter {
-  /** Names only the topics that `mayName` accepts. */
-  report(mayName: (topic: string) => boolean): NodeReport;
+  /** Names only the topics that `mayName` accepts, and the groups that `mayNameGroup` accepts. */
+  report(mayName: (topic: string) => boolean, mayNameGroup: (group: string) => boolean): NodeReport;
   checkAddresses(): Promise<Pick<NodeReport, 'peers' | 'sharedAddresses'>>;
 }
 

@@ -14,6 +14,7 @@ import { checkAddresses, type AddressCheck } from './address-check.ts';
 import { cleanerSymptoms } from './cleaner-symptom.ts';
 import type { CpuThrottling } from './cpu-throttling.ts';
 import { findFailureRisks, type FailureRiskParts } from './failure-risks.ts';
+import type { IgnoredConfigs } from './ignored-configs.ts';
 import { peerSource, runningNodes, type PeerSourceParts } from './peer-source.ts';
 import type { RequestOutcomes } from './request-outcomes.ts';
 
@@ -24,6 +25,7 @@ export interface HealthMonitorParts extends PeerSourceParts {
   readonly sickness: SicknessWatch;
   readonly outcomes: RequestOutcomes;
   readonly throttling: CpuThrottling;
+  readonly ignoredConfigs: IgnoredConfigs;
   readonly maintenance: Pick<Maintenance, 'cleaner'>;
 }
 
@@ -43,8 +45,8 @@ export class HealthMonitor {
     return this.#failureRisks;
   }
 
-  /** Names only the topics that `mayName` accepts. */
-  report(mayName: (topic: string) => boolean = () => false): NodeReport {
+  /** Names only the topics that `mayName` accepts, and the groups that `mayNameGroup` accepts. */
+  report(mayName: (topic: string) => boolean = () => false, mayNameGroup: (group: string) => boolean = () => false): NodeReport {
     const { environment, core, services, sickness, outcomes, maintenance } = this.#parts;
     const { slowestLogDir, fsyncMs, laggingReplicas } = sickness.latest;
     const { handoverMs } = this.#parts.replica.tails;
@@ -73,6 +75,7 @@ export class HealthMonitor {
       damage: environment.damage.summaries({ mayName, isInSync: (partition) => this.#isInSync(partition) }),
       droppedLogLines: dropped.count,
       lastLogDropMs: dropped.lastMs,
+      ignoredConfigs: this.#parts.ignoredConfigs.report({ topic: mayName, group: mayNameGroup }),
     };
   }
 

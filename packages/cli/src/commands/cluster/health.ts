@@ -330,6 +330,7 @@ const findingLabels: Readonly<Record<FindingKind, string | null>> = {
   failed_disk: 'Failed disk',
   damaged_data: 'Damage',
   dropped_logs: 'Dropped logs',
+  ignored_config: 'Ignored config',
   no_controller: null,
   offline_partitions: null,
   under_min_isr: null,
