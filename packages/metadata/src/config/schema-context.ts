@@ -3,12 +3,11 @@
  */
 import type { ValidationError } from '@jackdaw/base';
 import type { ConfigValue } from './config-key.ts';
-import type { ConfigMap } from './config-view.ts';
 
 export const schemaContextKey = 'confluent.schema.validation.context.name';
 
 /** Returns the topic's context with its leading dot, or null if the topic has no context of its own. */
-export function schemaContextOf(overrides: ConfigMap): string | null {
+export function schemaContextOf(overrides: ReadonlyMap<string, string>): string | null {
   const name = overrides.get(schemaContextKey)?.trim() ?? 'default';
   return name === 'default' || name === '.' ? null : name;
 }
