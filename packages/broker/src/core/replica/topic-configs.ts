@@ -5,6 +5,7 @@ import { expectDefined, type Limits } from '@jackdaw/base';
 import type { LogConfig } from '@jackdaw/log';
 import {
   configResourceTypes,
+  coordinatorTopicNamed,
   effectiveTopicConfig,
   scheduledTopicOf,
   type ConfigView,
@@ -94,6 +95,10 @@ export class TopicConfigs {
   logConfigOf(topicName: string): LogConfig {
     const config = logConfigOf(this.of(topicName), this.#durability);
     if (this.of(topicName).tier !== null) return { ...config, ...tierOverrides };
+    // Like Kafka's, the share state topic sets only `retention.ms`. The brokers' default size limit must not delete live state.
+    const overrides = this.#image().overridesOf(configResourceTypes.topic, topicName);
+    if (coordinatorTopicNamed(topicName) !== undefined && !overrides.has('retention.bytes'))
+      return { ...config, retentionBytes: -1 };
     // Disable retention, because pending records must be kept however old they are. The leader deletes delivered ones.
     return this.scheduledOf(topicName) === null ? config : { ...config, ...scheduleOverrides };
   }
