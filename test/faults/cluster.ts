@@ -24,6 +24,7 @@ import { cleanUpOnExit, HopelessError, RestartableProcess, retryUntil, type Cras
 import { openNetwork } from './network/open-network.ts';
 import type { ClusterNetwork, NetworkKind } from './network/network.ts';
 import { freePorts } from '@jackdaw/testing';
+import { keepingRecords } from '@jackdaw/sim';
 import { jackdaw } from './sides/jackdaw.ts';
 import type { Side, BrokerLayout } from './sides/side.ts';
 
@@ -36,6 +37,8 @@ export interface ClusterOptions {
   readonly network?: NetworkKind;
   /** Settings for every broker, as "key=value". */
   readonly settings?: readonly string[];
+  /** Broker defaults for topic configs. `settings` override them, and the checked topics override those that remove records. */
+  readonly topicDefaults?: Readonly<Record<string, string>>;
   /** The clients' TLS and SASL options, if `settings` require authentication. */
   readonly login?: Pick<ClientOptions, 'tls' | 'sasl'>;
   /** The directory for the cluster's files. Defaults to a new temporary directory. */
@@ -233,8 +236,19 @@ export class FaultCluster {
     await this.#create({ name, assignments, configs: { 'min.insync.replicas': '2' } });
   }
 
-  async #create(topic: NewTopic): Promise<void> {
-    const [created] = await createTopics(await this.client(), [topic]);
+  /** Adds the configs that keep a topic's records whatever the brokers' defaults are. */
+  keepingRecords(configs: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
+    return keepingRecords(this.#topicDefaults, configs);
+  }
+
+  get #topicDefaults(): Readonly<Record<string, string>> {
+    const { topicDefaults = {}, settings = [] } = this.#options;
+    const isOverridden = (key: string): boolean => settings.some((setting) => setting.startsWith(`${key}=`));
+    return Object.fromEntries(Object.entries(topicDefaults).filter(([key]) => !isOverridden(key)));
+  }
+
+  async #create(topic: NewTopic & { readonly configs?: Readonly<Record<string, string>> }): Promise<void> {
+    const [created] = await createTopics(await this.client(), [{ ...topic, configs: this.keepingRecords(topic.configs) }]);
     if (created?.error !== undefined) throw created.error;
     await this.waitForIsrFull(topic.name);
   }
@@ -329,7 +343,8 @@ export class FaultCluster {
   }
 
   #planOf(nodeId: number) {
-    const settings = this.#options.settings ?? [];
+    const defaults = Object.entries(this.#topicDefaults).map(([key, value]) => `${key}=${value}`);
+    const settings = [...defaults, ...(this.#options.settings ?? [])];
     return { broker: this.#layout(nodeId), founders: this.#founders, hosts: this.#hosts.get(nodeId) ?? null, settings };
   }
 

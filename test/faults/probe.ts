@@ -30,7 +30,7 @@ export interface Latencies {
 /** Creates the probe's topic, with one unreplicated partition on each broker. */
 export async function createProbeTopic(cluster: FaultCluster): Promise<void> {
   const assignments = cluster.nodeIds.map((nodeId) => [nodeId]);
-  const created = await createTopics(await cluster.client(), [{ name: topic, assignments }]);
+  const created = await createTopics(await cluster.client(), [{ name: topic, assignments, configs: cluster.keepingRecords() }]);
   const error = created[0]?.error;
   if (error !== undefined && error.code !== ErrorCode.TOPIC_ALREADY_EXISTS) throw error;
   for (const nodeId of cluster.nodeIds) {

@@ -7,6 +7,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '@jackdaw/base';
+import { drawTopicDefaults } from '@jackdaw/sim';
 import { runFaults, steadyLoad, waitForIsrFull, type FaultRun, type Judgement } from './fault-run.ts';
 import { HealthWatch } from './health-watch.ts';
 import { percentile } from './recorder.ts';
@@ -70,7 +71,7 @@ async function runPrepared(row: FaultRow, prepared: PreparedRow, options: RunRow
   const prng = new Prng(seed);
   const figures = new Map<string, number[]>();
   const settings = [...(prepared.cluster?.settings ?? []), ...options.settings];
-  const cluster = { ...prepared.cluster, brokers, side: options.side, settings };
+  const cluster = { ...prepared.cluster, brokers, side: options.side, settings, topicDefaults: topicDefaultsOf(options) };
   let cycles = 0;
   const judgement = await runFaults(
     { seed, cluster, partitions: options.partitions, keepsFiles: options.keepsFiles },
@@ -92,6 +93,14 @@ async function runPrepared(row: FaultRow, prepared: PreparedRow, options: RunRow
   const asExpected = options.expectsLoss ? 'broken' : 'kept';
   const verdict = failures.length === 0 ? asExpected : 'FAILED';
   return { row, verdict, problems: failures, cycles, figures, counts: judgement.counts, broken: judgement.broken };
+}
+
+/** Draws and prints the brokers' defaults. A run that must lose records gets none, because a flush could save them. */
+export function topicDefaultsOf({ row, expectsLoss, print }: RunRowOptions): Readonly<Record<string, string>> {
+  const defaults = expectsLoss ? {} : drawTopicDefaults(row.seed);
+  const settings = Object.entries(defaults).map(([key, value]) => `${key}=${value}`);
+  if (settings.length > 0) print(`broker defaults: ${settings.join(' ')}`);
+  return defaults;
 }
 
 async function oneCycle(

@@ -12,7 +12,7 @@ import type { ClusterOptions } from './cluster.ts';
 import { runFaults, steadyLoad, waitForIsrFull, type FaultRun } from './fault-run.ts';
 import type { NetworkKind } from './network/network.ts';
 import type { FaultRow, PreparedRow, ActiveFaultHandle } from './row.ts';
-import { whyNot, type RowOutcome, type RunRowOptions } from './run-row.ts';
+import { topicDefaultsOf, whyNot, type RowOutcome, type RunRowOptions } from './run-row.ts';
 
 const periodMs = 30_000;
 const actionEveryMs = [5_000, 10_000] as const;
@@ -60,7 +60,7 @@ async function runMixed(
 ): Promise<RowOutcome> {
   const { row: rowOptions, side, durationMs, partitions, print } = options;
   const { seed, brokers } = rowOptions;
-  const cluster = { ...clusterOf(scheduled, options.settings), brokers, side };
+  const cluster = { ...clusterOf(scheduled, options.settings), brokers, side, topicDefaults: topicDefaultsOf(options) };
   const senderPauseMs = Math.max(minSenderPauseMs, (durationMs / maxRecords) * recordsPerRound);
   const figures = new Map<string, number[]>();
   let actions = 0;

@@ -2,6 +2,7 @@
  * Dead-letter handling for the `queue` row. Workers reject some jobs, and each of those must end up in the dead-letter topic.
  */
 import { Consumer, createTopics, listOffsets, type Cluster } from '@jackdaw/client';
+import type { FaultCluster } from '../cluster.ts';
 
 const topic = 'dlq.jobs';
 const pollMs = 1_000;
@@ -14,9 +15,9 @@ export function isRejected(offset: number): boolean {
   return offset % rejectedEvery === 0;
 }
 
-export async function createDeadLetterTopic(client: Cluster): Promise<void> {
-  const configs = { 'errors.deadletterqueue.group.enable': 'true', 'min.insync.replicas': '2' };
-  const [created] = await createTopics(client, [{ name: topic, partitions: 3, replicationFactor: 3, configs }]);
+export async function createDeadLetterTopic(cluster: FaultCluster): Promise<void> {
+  const configs = cluster.keepingRecords({ 'errors.deadletterqueue.group.enable': 'true', 'min.insync.replicas': '2' });
+  const [created] = await createTopics(await cluster.client(), [{ name: topic, partitions: 3, replicationFactor: 3, configs }]);
   if (created?.error !== undefined && created.error !== null) throw created.error;
 }
 

@@ -62,7 +62,7 @@ export class Queue {
       requestTimeoutMs: 5_000,
       deadlineMs: 60_000,
     });
-    await createDeadLetterTopic(client);
+    await createDeadLetterTopic(cluster);
     const fromTheStart = { key: 'share.auto.offset.reset', operation: 'set', value: 'earliest' } as const;
     await alterConfigs(client, { type: 'group', name: groupId }, [fromTheStart, deadLetterConfig]);
     const queue = new Queue(cluster, client);

@@ -199,7 +199,7 @@ let largeTopics = 0;
 async function stallConsumers({ cluster }: FaultRun, victim: number) {
   const { host, port } = cluster.layoutOf(victim);
   const topic = `large-${++largeTopics}`;
-  await createTopics(await cluster.client(), [{ name: topic, assignments: [[victim]] }]);
+  await createTopics(await cluster.client(), [{ name: topic, assignments: [[victim]], configs: cluster.keepingRecords() }]);
   const writer = await RawConnection.open(port, host);
   for (let written = 0; written < largeRecords;) {
     const { errorCode } = await produce(writer, { topic, records: batchOf('x'.repeat(largeRecordBytes)) });

@@ -263,6 +263,7 @@ const uncommon: readonly string[] = [
   'fault: messages from the active controller are dropped',
   'fault: messages to the active controller are dropped',
   'fault: power is cut after a kill, a restart and a clean stop',
+  'fault: power is cut before a journaled segment is synced after its roll',
   'fault: power is cut as soon as a broker leads',
   'fault: power is cut before a truncation is synced',
   'fault: records are damaged before a follower has them',

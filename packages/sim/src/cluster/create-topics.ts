@@ -5,6 +5,7 @@ import { errorMessageOf } from '@jackdaw/base';
 import { createTopics, describeTopics, updateFeatures } from '@jackdaw/client';
 import { SimClient } from '../node/sim-client.ts';
 import type { SimCluster } from './sim-cluster.ts';
+import { keepingRecords } from './topic-defaults.ts';
 
 export interface TopicSetup {
   readonly isDone: boolean;
@@ -30,7 +31,7 @@ export function createPlannedTopics(cluster: SimCluster): TopicSetup {
       name,
       partitions,
       replicationFactor,
-      configs: { ...configs, 'min.insync.replicas': String(minInsyncReplicas) },
+      configs: keepingRecords(plan.settings, { ...configs, 'min.insync.replicas': String(minInsyncReplicas) }),
     }));
     const outcomes = await createTopics(connection, topics);
     const names = plan.topics.map(({ name }) => name);

@@ -12,6 +12,7 @@ import { rightClock, type ClockFault } from '../world/process.ts';
 import type { WorldKnobs } from '../world/world.ts';
 import { drawSettings } from './draw-settings.ts';
 import type { NodePlan, NodeRoles, RunPlan, TopicPlan } from './plan.ts';
+import { drawTopicDefaults } from './topic-defaults.ts';
 
 /** Draws a random plan, and applies the seed's scenario to it. */
 export function drawPlan(seed: number): RunPlan {
@@ -21,7 +22,11 @@ export function drawPlan(seed: number): RunPlan {
   const nodes = drawNodes(prng, layout);
   const brokers = nodes.filter(({ roles, startsAtOnce }) => roles !== 'controller' && startsAtOnce).length;
   const topics = drawTopics(prng, brokers);
-  const settings = { ...drawSettings(prng, { knobs, brokers }), ...(prng.chance(racksChance) ? rackAware : {}) };
+  const settings = {
+    ...drawTopicDefaults(seed),
+    ...drawSettings(prng, { knobs, brokers }),
+    ...(prng.chance(racksChance) ? rackAware : {}),
+  };
   const workload = drawWorkload(prng);
   const chaosMs = prng.between(2_500, prng.chance(0.8) ? 5_000 : 12_000);
   const faults = drawFaults(prng, { chaosMs, nodes });

@@ -78,6 +78,7 @@ const powerFaults: ReadonlySet<FaultKind> = new Set([
   'cut-voter',
   'fail-in-stop',
   'cut-after-stop',
+  'cut-at-roll',
   'interrupt-handover',
   'fail-followers',
 ]);

@@ -62,6 +62,7 @@ export type FaultKind =
   | 'fail-in-stop'
   | 'stop-while-hung'
   | 'cut-after-stop'
+  | 'cut-at-roll'
   | 'relay-tail'
   | 'clear-elr'
   | 'fenced-restart'

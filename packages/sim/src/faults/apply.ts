@@ -39,7 +39,7 @@ import { cutCompaction } from '../scenarios/compaction.ts';
 import { rotAlone, rotBehind, rotDown, rotEpoch, rotIndex, rotTwice } from '../scenarios/corruption.ts';
 import { recreateTopic, trimAndFill, trimUnderWalk } from '../scenarios/deletion.ts';
 import { failInAppend, failInRelease, failInRound } from '../scenarios/delivery.ts';
-import { cutAfterStop, failInSync, failWriteBack, stopWhileHung } from '../scenarios/disks.ts';
+import { cutAfterStop, cutAtRoll, failInSync, failWriteBack, stopWhileHung } from '../scenarios/disks.ts';
 import { killInRebalance } from '../scenarios/groups.ts';
 import { drain } from '../scenarios/membership.ts';
 import {
@@ -125,6 +125,7 @@ const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   'fail-in-stop': failInStop,
   'stop-while-hung': stopWhileHung,
   'cut-after-stop': cutAfterStop,
+  'cut-at-roll': cutAtRoll,
   'relay-tail': relayTail,
   'clear-elr': clearElr,
   'fenced-restart': fencedRestart,

@@ -109,6 +109,7 @@ const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
   'fail-in-stop': [0, 0],
   'stop-while-hung': [0, 500],
   'cut-after-stop': [0, 300],
+  'cut-at-roll': [0, 300],
   'relay-tail': [0, 0],
   'clear-elr': [0, 1_000],
   'fenced-restart': [0, 0],

@@ -6,6 +6,7 @@ import type { Partition } from '@jackdaw/broker';
 import { alterReassignments, apis, createTopics, deleteTopics, electLeaders, type Cluster } from '@jackdaw/client';
 import type { PartitionRegistration } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
+import { keepingRecords } from '../cluster/topic-defaults.ts';
 import { SimClient } from '../node/sim-client.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import { withRetries } from '../workload/context.ts';
@@ -67,7 +68,8 @@ export function deleteInHandover(context: FaultContext): void {
       await deleteTopics(admin, [topic]);
       sometimes('fault: a topic is deleted in a handover');
       await client.sleep(slowForMs / 2);
-      const [created] = await createTopics(admin, [{ name: topic, partitions: 1, replicationFactor: 1 }]);
+      const configs = keepingRecords(context.cluster.plan.settings);
+      const [created] = await createTopics(admin, [{ name: topic, partitions: 1, replicationFactor: 1, configs }]);
       if (created?.error !== undefined) throw new Error(`${topic} was not created again`);
     });
   });

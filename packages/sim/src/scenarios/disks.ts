@@ -1,6 +1,6 @@
 /**
- * Scenarios with disks that are full, lose power during a write, fail while a log's files are synced one by one, fail on all
- * replicas at once, hang during a shutdown, or lose power after one.
+ * Scenarios with disks that are full, lose power during a write or at a roll, fail while a log's files are synced one by one,
+ * fail on all replicas at once, hang during a shutdown, or lose power after one.
  */
 import { sometimes } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
@@ -54,6 +54,39 @@ export const tornWrites: Scenario = {
     workload: { ...busy, plainSenders: 2, weakSenders: 2, recordBytes: prng.between(600, 3_000), compression: 0 },
   })),
 };
+
+/** The power fails just after a roll, while the end of the closed segment is durable only in the journal. */
+export const cutsAtRolls: Scenario = {
+  name: 'disks/cut-at-roll',
+  reaches: ['fault: power is cut before a journaled segment is synced after its roll'],
+  draw: scripted((prng) => ({
+    faults: faultsOf(prng, [
+      ['cut-at-roll', 'any', 400, 700, 100],
+      ['cut-at-roll', 'any', 2_600, 3_000, 100],
+    ]),
+    settings: { ...fastFailover, ...redundant, 'log.index.interval.bytes': '0', 'log.index.size.max.bytes': '48' },
+    topics: topicsOf(prng, 3),
+    workload: busy,
+    always: ['log: journal for a few logs'],
+  })),
+};
+
+/** Cuts the power of each machine as soon as one of its logs has rolled. */
+export function cutAtRoll(context: FaultContext): void {
+  const isAtRisk = ({ activeSegmentBaseOffset, durableOffset, current }: PartitionLog): boolean =>
+    current.durable.syncedOffset < Math.min(activeSegmentBaseOffset, durableOffset);
+  for (const node of context.cluster.running) {
+    when(context, {
+      pollMs: 0.5,
+      isDue: () => node.broker !== null && [...(node.services?.logManager.logs() ?? [])].some(isAtRisk),
+      onDue: () => {
+        sometimes('fault: power is cut before a journaled segment is synced after its roll');
+        holdDown(context, node);
+        node.kill('power', 'random');
+      },
+    });
+  }
+}
 
 export const failuresInSyncs: Scenario = {
   name: 'disks/failure-in-sync',

@@ -59,6 +59,7 @@ const table: readonly (readonly [weight: number, scenario: Scenario])[] = [
   [3, truncation.cutsToPoints],
   [3, disks.fullDisks],
   [1, disks.tornWrites],
+  [3, disks.cutsAtRolls],
   [1, disks.failuresInSyncs],
   [3, disks.failedWriteBacks],
   [2, disks.stopsOnHungDisks],

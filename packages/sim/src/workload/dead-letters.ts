@@ -10,6 +10,7 @@
  * written without any further requests from workers.
  */
 import { Consumer, createTopics, listOffsets, partitionKey, type Cluster, type ConsumedRecord } from '@jackdaw/client';
+import { keepingRecords } from '../cluster/topic-defaults.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import type { WorkloadContext } from './context.ts';
 import { leadershipOf } from './leaders.ts';
@@ -24,7 +25,10 @@ const pollIntervalMs = 200;
 export const deadLetterConfigs = { 'errors.deadletterqueue.topic.name': deadLetterTopic };
 
 export async function createDeadLetterTopic({ cluster }: WorkloadContext, connection: Cluster): Promise<void> {
-  const configs = { 'min.insync.replicas': '2', 'errors.deadletterqueue.group.enable': 'true' };
+  const configs = keepingRecords(cluster.plan.settings, {
+    'min.insync.replicas': '2',
+    'errors.deadletterqueue.group.enable': 'true',
+  });
   if (cluster.image?.topicByName(deadLetterTopic) === null) {
     await createTopics(connection, [{ name: deadLetterTopic, partitions, replicationFactor: 3, configs }]);
   }

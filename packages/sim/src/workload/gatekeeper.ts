@@ -3,6 +3,7 @@
  * sets the ACLs that stay in effect.
  */
 import { createAcls, createTopics, deleteAcls, listAcls, type Acl, type Cluster } from '@jackdaw/client';
+import { keepingRecords } from '../cluster/topic-defaults.ts';
 import type { Right } from '../history/history.ts';
 import { guestPrincipal } from '../node/logins.ts';
 import type { SimClient } from '../node/sim-client.ts';
@@ -92,7 +93,8 @@ export class Gatekeeper {
 
   async #createTopic(cluster: Cluster): Promise<void> {
     const replicationFactor = this.#context.topics[0]?.replicationFactor ?? 1;
-    await createTopics(cluster, [{ name: guestTopic, partitions: 1, replicationFactor }], {
+    const configs = keepingRecords(this.#context.plan.settings);
+    await createTopics(cluster, [{ name: guestTopic, partitions: 1, replicationFactor, configs }], {
       timeoutMs: withRetries.requestTimeoutMs,
     });
   }

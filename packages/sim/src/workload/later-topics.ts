@@ -7,6 +7,7 @@
  * advanced to the fastest one, and the rest must be delivered.
  */
 import { createTopics, Producer, type Cluster } from '@jackdaw/client';
+import { keepingRecords } from '../cluster/topic-defaults.ts';
 import type { TopicPlan } from '../cluster/plan.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimClient } from '../node/sim-client.ts';
@@ -24,7 +25,8 @@ export async function createOwnTopics(
 ): Promise<void> {
   const connection = await context.connect(client);
   const topics = requested.map((topic) => {
-    return { ...topic, replicationFactor: 3, configs: { 'min.insync.replicas': '2', 'retention.ms': '-1', ...topic.configs } };
+    const configs = { 'min.insync.replicas': '2', 'retention.ms': '-1', ...topic.configs };
+    return { ...topic, replicationFactor: 3, configs: keepingRecords(context.plan.settings, configs) };
   });
   const isKnown = ({ name }: OwnTopic): boolean => {
     const { running, nodes } = context.cluster;

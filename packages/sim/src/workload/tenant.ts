@@ -8,6 +8,7 @@ import { errorMessageOf } from '@jackdaw/base';
 import { apis, createTopics, deleteTopics, KafkaError, type Cluster } from '@jackdaw/client';
 import { decodeRecords, eachBatch, encodeBatch, isValidCrc, readBatchHeader } from '@jackdaw/protocol';
 import { nodeCodecs } from '@jackdaw/broker';
+import { keepingRecords } from '../cluster/topic-defaults.ts';
 import type { Key } from '../history/history.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import { withRetries, pauseOf, singleAttempt, type WorkloadContext } from './context.ts';
@@ -79,9 +80,10 @@ class Tenant {
    */
   async #create(cluster: Cluster): Promise<Incarnation | null> {
     const replicationFactor = Math.min(this.#client.prng.between(1, 3), this.#context.cluster.nodes.length);
+    const configs = keepingRecords(this.#context.plan.settings);
     let topicId: string | null = null;
     await this.#attempt(cluster, async () => {
-      const [created] = await createTopics(cluster, [{ name: topic, partitions: 1, replicationFactor }], {
+      const [created] = await createTopics(cluster, [{ name: topic, partitions: 1, replicationFactor, configs }], {
         timeoutMs: withRetries.requestTimeoutMs,
       });
       if (created?.error === undefined) topicId = created?.topicId ?? null;
