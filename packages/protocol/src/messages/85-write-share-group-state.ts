@@ -4,21 +4,8 @@
  */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
-import {
-  array,
-  int16,
-  int32,
-  int64,
-  int8,
-  message,
-  nullable,
-  ownTag,
-  since,
-  string,
-  tagged,
-  uuid,
-  withDefault,
-} from '../schema.ts';
+import { array, int16, int32, int64, message, nullable, since, string, uuid, withDefault } from '../schema.ts';
+import { shareStateFields } from './share-state-fields.ts';
 
 export const writeShareGroupStateRequest = message(
   { name: 'WriteShareGroupStateRequest', key: 85, versions: [0, 1], flexibleFrom: 0 },
@@ -34,26 +21,7 @@ export const writeShareGroupStateRequest = message(
         startOffset: int64,
         /** The number of records at or after the start offset whose delivery is complete, or -1 if unknown. */
         deliveryCompleteCount: since(1, int32, -1),
-        stateBatches: array({
-          firstOffset: int64,
-          lastOffset: int64,
-          /** 0 available, 2 acknowledged, 4 archived. */
-          deliveryState: int8,
-          deliveryCount: int16,
-          /** The wall-clock time at which the backoff of available records ends, or 0. */
-          dueMs: tagged(ownTag, withDefault(int64, 0)),
-          /** The backoff's length, which bounds the wait if the next leader's clock is behind. */
-          backoffMs: tagged(ownTag + 1, withDefault(int64, 0)),
-          /** How many of the deliveries do not count as attempts. */
-          postponements: tagged(ownTag + 2, withDefault(int16, 0)),
-          lastError: tagged(ownTag + 3, withDefault(nullable(string), null)),
-        }),
-        /** The members that keep their locks across a leader change. Null means none, or in an update, no change. */
-        lockHolders: tagged(ownTag, withDefault(nullable(array(string)), null)),
-        /** Lists the jobs that did not complete, from `jackdaw.version` 6. Null means no list, or in an update, no change. */
-        outcomes: tagged(ownTag + 1, withDefault(nullable(string), null)),
-        /** Rises with each change of `outcomes`, so that a delayed write cannot undo a later one. */
-        outcomesVersion: tagged(ownTag + 2, withDefault(int64, 0)),
+        ...shareStateFields,
       }),
     }),
   },
