@@ -18,7 +18,6 @@ const isOfQueue = (/** @type {string} */ path) => path.startsWith('packages/queu
 const [library = '', ...npmArgs] = process.argv.slice(2);
 const contents = {
   testing: { files: files.filter((path) => !isOfQueue(path)), dependencies: whole.dependencies, guide: 'docs/build/testing.md' },
-  // The queue's bundle embeds Zstandard, which is its only third-party code.
   queue: {
     files: files.filter(isOfQueue),
     dependencies: { '@node-rs/crc32': whole.dependencies['@node-rs/crc32'] },
@@ -49,7 +48,10 @@ try {
   if (library === 'queue') {
     const licenses = join(directory, 'packages/cli/dist/licenses.txt');
     mkdirSync(dirname(licenses), { recursive: true });
-    writeFileSync(licenses, licensesOf([join(root, 'node_modules/@bokuweb/zstd-wasm')], { hasProtoFiles: false }));
+    // esbuild starts each module with a comment that has its path. Zstandard is embedded as a binary, and has no such comment.
+    const modules = readFileSync(join(root, entry.default), 'utf8').match(/(?<=^\/\/ )node_modules\/.+/gm) ?? [];
+    const inputs = [...modules, 'node_modules/@bokuweb/zstd-wasm'].map((path) => join(root, path));
+    writeFileSync(licenses, licensesOf(inputs, { hasProtoFiles: false }));
   }
   // Strip the links, because the pages that they point to are not in the package.
   const guide = readFileSync(join(root, contents[library].guide), 'utf8').replace(/\[([^\]]+)\]\([^)]+\)/g, '$1');
