@@ -68,6 +68,7 @@ test('F15: beside 0.8.0, a node that wins the election below the minimum level s
   const { code, output } = await Promise.race(nodes.map(({ ended }) => ended));
   assert.equal(code, 1);
   assert.match(output, /the cluster is at 3, .* node 3 at .*hint: run `.* cluster features upgrade`/s);
+  for (const id of [1, 2]) assert.ok(!readdirSync(join(cluster.directory, `data-${id}`)).includes('crashes.json'));
   const follower = nodes.find(({ isRunning }) => isRunning) ?? assert.fail('both nodes have stopped');
   await follower.whenReady(() => follower.output.includes('jackdaw cluster features upgrade'));
   for (const node of nodes) assert.doesNotMatch(node.output, /became the active controller|"registered"/);

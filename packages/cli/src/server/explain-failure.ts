@@ -5,7 +5,10 @@ import { basename } from 'node:path';
 import type { BrokerConfig } from '@jackdaw/broker';
 import { CommandError } from '../failure.ts';
 
-export const idTaken = 'NODE_ID_TAKEN';
+const idTaken = 'NODE_ID_TAKEN';
+const earlierRelease = 'EARLIER_RELEASE';
+/** The errors that another running process causes. */
+export const conflictCodes: ReadonlySet<string> = new Set([idTaken, earlierRelease]);
 
 /** Converts disk failures and node id conflicts into a CommandError, so that they are not reported as bugs. */
 export function explainFatal(error: unknown, config: BrokerConfig): unknown {
@@ -55,7 +58,7 @@ export function explainStart(error: unknown, config: BrokerConfig): unknown {
   if (error.name === 'NotRestoredError' && 'remedy' in error)
     return new CommandError('NOT_RESTORED', error.message, { hint: String(error.remedy), cause: error });
   if (error.name === 'OlderNodesError' && 'remedy' in error)
-    return new CommandError('EARLIER_RELEASE', error.message, { hint: String(error.remedy), cause: error });
+    return new CommandError(earlierRelease, error.message, { hint: String(error.remedy), cause: error });
   if (error.name === 'BackupError' && 'code' in error && 'remedy' in error)
     return new CommandError(String(error.code), error.message, { hint: String(error.remedy), cause: error });
   const code = 'code' in error ? String(error.code) : '';

@@ -9,7 +9,7 @@ import { CommandError } from '../failure.ts';
 import { allocatorWarnings } from '../heap/allocator-warning.ts';
 import { tuneHeap } from '../heap/tune-heap.ts';
 import type { GoodConfig } from '../server-config.ts';
-import { explainFatal, explainHungDisks, explainStart, explainUncleanStop, idTaken } from './explain-failure.ts';
+import { conflictCodes, explainFatal, explainHungDisks, explainStart, explainUncleanStop } from './explain-failure.ts';
 import { expectMounted, recordVolumes } from './known-volumes.ts';
 
 export interface RunOptions {
@@ -64,8 +64,8 @@ export async function runBroker({ config, warnings }: GoodConfig, options: RunOp
   if (broker.hungDirectories.length > 0) throw explainHungDisks(broker.hungDirectories, config);
   if (fatal.signal.aborted) {
     const error = explainFatal(fatal.signal.reason, config);
-    // A node id conflict is not counted as a crash, because restarting until the other process exits is the right response.
-    if (!(error instanceof CommandError) || error.code !== idTaken) crashLoop.onCrash(fatal.signal.reason);
+    // A conflict with another process is not counted as a crash, because restarting until that one exits is the right response.
+    if (!(error instanceof CommandError) || !conflictCodes.has(error.code)) crashLoop.onCrash(fatal.signal.reason);
     throw error;
   }
   if (broker.failure !== null) throw explainUncleanStop(broker.failure, config);
