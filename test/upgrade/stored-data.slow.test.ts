@@ -28,7 +28,9 @@ for (const release of storedReleases) {
     if (cluster.isSince('0.3.0')) await checkMirror(cluster);
     await retryUntil('the cluster is healthy', () => cluster.run('cluster health --exit-code'), waiting);
     if (cluster.isSince('0.4.0')) await retryUntil('the backup goes on', () => cluster.run('backup status --exit-code'), waiting);
+    assert.match(await cluster.run('cluster health --exit-code'), /jackdaw\.version can be raised from 7 to \d+, which would/);
     await cluster.run('cluster features upgrade');
+    await until('no level can be raised', async () => !(await cluster.run('cluster health')).includes('can be raised'), waiting);
     await cluster.run('produce orders --transactional-id later', '201');
     assert.deepEqual(numbersIn(await readAll(cluster, 'orders')), range(1, 201));
   });

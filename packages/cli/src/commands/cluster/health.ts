@@ -45,6 +45,7 @@ import { defineCommand } from '../../command.ts';
 import { assessCluster } from '../../health-facts.ts';
 import { hiddenTopicsWarning } from '../../hidden-topics.ts';
 import { exitCodes } from '../../failure.ts';
+import { findRaisableFeatures, raisableFeatureText, type RaisableFeature } from '../../feature-levels.ts';
 import { duration, flag } from '../../input/options.ts';
 import {
   partitionsSharingMachines,
@@ -97,6 +98,8 @@ interface Health {
   readonly nearLimits: readonly BrokerLimit[] | null;
   /** Enabled settings that relax security and are meant only for the duration of a migration. */
   readonly openDoors: readonly PermissiveSetting[];
+  /** The features whose level all brokers allow to be raised. Null if a broker is down or did not respond. */
+  readonly raisableFeatures: readonly RaisableFeature[] | null;
   /** The metadata quorum's voters. Empty if the user is not authorized to describe the quorum. */
   readonly voters: readonly number[];
   /** The partitions that have several replicas on one machine although another machine could take one. */
@@ -206,6 +209,7 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
     backupProblems: await findBackupProblems(cluster),
     nearLimits,
     openDoors: findPermissiveSettings(settings),
+    raisableFeatures: fencedBrokers.length > 0 || hasSkippedBroker ? null : await findRaisableFeatures(cluster).catch(() => null),
     voters,
     replicasSharingMachine,
     votersSharingMachine,
@@ -395,6 +399,7 @@ function toSheet(health: Health): Sheet {
           ...problemFacts('Mirror problem', health.mirrorProblems?.map(({ mirror, message }) => `${mirror}: ${message}`) ?? null),
           ...problemFacts('Backup problem', health.backupProblems),
           ...problemFacts('Limit', health.nearLimits === null ? null : []),
+          ...(health.raisableFeatures ?? []).map((feature) => ['Feature level', raisableFeatureText(feature), 'warn'] as const),
           ...health.unknown.map((fact) => ['Unknown', fact, 'warn'] as const),
           ...health.warnings.map((warning) => ['At risk', warning, 'warn'] as const),
         ],
@@ -411,6 +416,9 @@ function toSheet(health: Health): Sheet {
       ...health.brokersToStart.map(
         (id) => `${paint('warn', 'hint:')} start broker ${id}: it has replicas of partitions without a leader`,
       ),
+      ...((health.raisableFeatures ?? []).length > 0
+        ? [`${paint('warn', 'hint:')} once you are sure that you will not roll back, run \`jackdaw cluster features upgrade\``]
+        : []),
       ...health.openDoors.map(({ setting, brokers }) => {
         const where = `broker${brokers.length > 1 ? 's' : ''} ${brokers.join(', ')}`;
         return `${paint('warn', 'warning:')} ${setting} is set on ${where}: ${permissiveSettings.get(setting) ?? ''}`;
