@@ -1,4 +1,4 @@
-# Sourced by run.sh for releases that have schemas, schedules, share groups and mirrors (0.3.0 and later).
+# Sourced by run.sh to test schemas, schedules, share groups and mirrors.
 # `create_feature_data` runs before the upgrade, with the old CLI. `check_feature_data` runs on the upgraded cluster.
 
 mirror_source=127.0.0.1:$((port + 10))
@@ -42,7 +42,7 @@ create_feature_data() {
   seq 21 40 | node "$old" -q produce jobs
 
   start_mirror_source
-  for topic in remote mixed migrated; do
+  for topic in remote mixed latest; do
     node "$old" -q topic create $topic --partitions 3 -b "$mirror_source"
     seq 1 100 | node "$old" -q produce $topic -b "$mirror_source"
   done
@@ -90,10 +90,10 @@ check_mixed_mirror() {
   echo 'ok    a topic is promoted by brokers of both releases'
 }
 
-# Runs at the latest feature level. Raising it migrates a mirror of 0.3.0 to its own metadata records.
-check_migrated_mirror() {
-  promote_mirrored "$old" migrated
-  node "$new" mirror verify legacy migrated --deep > "$work/verify.log" 2>&1 || fail "verify: $(cat "$work/verify.log")"
+# Runs at the latest feature level.
+check_mirror_with_old_cli() {
+  promote_mirrored "$old" latest
+  node "$new" mirror verify legacy latest --deep > "$work/verify.log" 2>&1 || fail "verify: $(cat "$work/verify.log")"
   node "$old" -q mirror delete legacy > /dev/null || fail 'the mirror cannot be deleted'
   echo 'ok    the old CLI promotes and deletes the mirror at the latest feature level'
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Tests a rolling upgrade of three brokers from a release to this tree, under continuous writes. Afterwards, every record must be
-# present exactly once and in order, and groups must resume from their committed offsets.
+# Tests a rolling upgrade of three brokers from the last release to this tree, under continuous writes. Afterwards, every record
+# must be present exactly once and in order, and groups must resume from their committed offsets. Releases before 0.8.0 need a
+# full stop, which stored-data.slow.test.ts covers.
 #
 #   run.sh [COMMIT]        the release to upgrade from; default: 0.8.0
 #   run.sh COMMIT --tls    with mutual TLS between the brokers, all of which are also rolled back and upgraded again under load
@@ -40,27 +41,22 @@ fail() {
 }
 
 git -C "$root" cat-file -e "$release^{commit}" 2> /dev/null || skip "this clone does not have $release"
-mkdir "$work/old"
-git -C "$root" archive "$release" | tar -x -C "$work/old"
-# `npm ci` builds the release. Compiling only its packages, without their tests and without type checks, saves most of that time.
-sed -i.orig -E 's|"build": "tsc -b[^&]*|"build": "tsc -b --noCheck packages/*/tsconfig.json |' "$work/old/package.json"
-(cd "$work/old" && npm ci --silent --no-audit --no-fund > "$work/install.log" 2>&1) ||
-  { tail -n 5 "$work/install.log" && echo "FAIL  $release cannot be installed" && exit 1; } >&2
+# shellcheck source=test/upgrade/build-release.sh
+source "$root/test/upgrade/build-release.sh"
+build_release "$release" "$work/old"
 old=$work/old/packages/cli/bin/jackdaw.js
 new=$root/packages/cli/bin/jackdaw.js
-# Releases since 0.5.0 can also be upgraded and rolled back right after a power cut.
-if git -C "$root" merge-base --is-ancestor ac2dc172 "$release"; then
-  # Since 0.7.0, `npm ci` builds only the bundles.
-  [ -d "$work/old/packages/log/dist/src" ] || (cd "$work/old" && node_modules/.bin/tsc -b --noCheck packages/log)
-  node "$root/dist/test/upgrade/power-cut.js" "$work/old" 10
-  node "$root/dist/test/upgrade/crash-rollback.js" "$old"
-fi
+# `npm ci` builds only the bundles.
+(cd "$work/old" && node_modules/.bin/tsc -b --noCheck packages/log)
+node "$root/dist/test/upgrade/power-cut.js" "$work/old" 10
+node "$root/dist/test/upgrade/crash-rollback.js" "$old"
 # Later releases reject the configs that this test stores.
 if [ "$(git -C "$root" rev-parse "$release")" = "$(git -C "$root" rev-parse 88a1cfc9e)" ]; then
   node "$root/dist/test/upgrade/stored-configs.js" "$old"
 fi
-# Releases since 0.7.0 take partitions over from a stopping leader. This is too slow for the gate, which runs without --tls.
-if $has_tls && git -C "$root" merge-base --is-ancestor a10c06765 "$release"; then
+# These are too slow for the gate, which runs without --tls.
+if $has_tls; then
+  node "$root/dist/test/upgrade/lower-level.js" "$old"
   JACKDAW_FOLLOWER_PROGRAM=$old node --test --test-force-exit --test-name-pattern='hands over a backlog' \
     "$root/dist/test/upgrade/handover.slow.test.js"
 fi
@@ -68,8 +64,6 @@ port=$((10000 + RANDOM % 500 * 20))
 bootstrap=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
 export JACKDAW_BOOTSTRAP_SERVER=$bootstrap
 voters=1@127.0.0.1:$((port + 4)),2@127.0.0.1:$((port + 5)),3@127.0.0.1:$((port + 6))
-has_features=false
-[ ! -d "$work/old/packages/registry" ] || has_features=true
 latest_level=$(cd "$root" && node --input-type=module -e "import { supportedFeatures } from '@jackdaw/metadata';
   console.log(supportedFeatures.find(({ name }) => name === 'jackdaw.version').maxSupportedVersion)")
 # shellcheck source=test/upgrade/features.sh
@@ -88,15 +82,19 @@ if $has_tls; then
     --set ssl.truststore.type=PEM --set ssl.truststore.location="$work/ca.pem")
 fi
 
-# start PROGRAM ID: starts the broker on its existing data.
-start() {
-  local registry=()
-  if $has_features; then registry=(--set schema.registry.port=$((port + 6 + $2))); fi
-  node "$1" server start --set node.id="$2" --set log.dirs="$work/data-$2" --set admin.port=-1 \
+# server PROGRAM ID COMMAND: becomes `jackdaw server COMMAND`, with the broker's config.
+server() {
+  exec node "$1" server "$3" --set node.id="$2" --set log.dirs="$work/data-$2" --set admin.port=-1 \
     --set controller.quorum.voters="$voters" \
     --set "listeners=PLAINTEXT://127.0.0.1:$((port + $2 - 1)),CONTROLLER://127.0.0.1:$((port + 3 + $2))" \
     --set min.insync.replicas=2 --set default.replication.factor=3 --set offsets.topic.num.partitions=3 \
-    --set leader.imbalance.check.interval.seconds=1 "${registry[@]}" "${tls[@]}" >> "$work/broker-$2.log" 2>&1 &
+    --set leader.imbalance.check.interval.seconds=1 --set schema.registry.port=$((port + 6 + $2)) \
+    "${tls[@]}"
+}
+
+# start PROGRAM ID: starts the broker on its existing data.
+start() {
+  server "$1" "$2" start >> "$work/broker-$2.log" 2>&1 &
   pids[$2]=$!
 }
 
@@ -121,35 +119,29 @@ restart() {
 # level FEATURE: prints the finalized level of the feature, or 0 if it has none.
 level() { node "$new" cluster features -o json | grep -A 1 "\"$1\"" | grep -o '"level": [0-9]*' | grep -o '[0-9]*' || echo 0; }
 
-# machines: prints how many brokers have registered their machine.
-machines() { node "$new" broker list -o json | grep -c '"machine": "' || true; }
-
 # new_member GROUP TOPIC: starts a KIP-848 consumer that prints its assigned partitions.
 new_member() { node "$root/dist/test/upgrade/new-member.js" "$@"; }
 
 for id in 1 2 3; do start "$old" $id; done
 in_sync "$release"
 level_before=$(level jackdaw.version)
+checked=$(server "$new" 1 check-config 2>&1) || true
+[[ $checked == *'cluster: this release can join it'* ]] || fail "check-config did not ask the cluster: $checked"
 node "$old" topic create orders --partitions 1 --replication-factor 3 > /dev/null
 node "$old" topic create many --partitions 6 --replication-factor 3 -c retention.ms=600000 > /dev/null
 seq 1 500 | node "$old" produce many > /dev/null 2>&1
 node "$new" consume many -g readers --from-beginning -n 200 > "$work/read-before" 2> "$work/consume.log" ||
   fail "a group cannot read: $(tail -n 1 "$work/consume.log")"
 echo "ok    $release is running with two topics and a consumer group"
-if $has_features; then
-  create_feature_data
-  echo "ok    $release has schemas, schedules, a share group and a mirror"
-fi
-# Releases since 0.6.0 can look up, retry and remove jobs.
-if git -C "$root" merge-base --is-ancestor b96b048f "$release"; then
-  node "$root/dist/test/upgrade/queue.js" "$work/old" "$work/upgraded" > "$work/queue.log" 2>&1 &
-  queue_user=$!
-  until grep -q '^ready$' "$work/queue.log"; do
-    kill -0 "$queue_user" 2> /dev/null || fail "a queue cannot be used: $(cat "$work/queue.log")"
-    sleep 0.2
-  done
-  echo "ok    $release has a queue, with workers of both releases"
-fi
+create_feature_data
+echo "ok    $release has schemas, schedules, a share group and a mirror"
+node "$root/dist/test/upgrade/queue.js" "$work/old" "$work/upgraded" > "$work/queue.log" 2>&1 &
+queue_user=$!
+until grep -q '^ready$' "$work/queue.log"; do
+  kill -0 "$queue_user" 2> /dev/null || fail "a queue cannot be used: $(cat "$work/queue.log")"
+  sleep 0.2
+done
+echo "ok    $release has a queue, with workers of both releases"
 
 # Write continuously throughout the rolling restart.
 (for i in $(seq 1 100000); do [ ! -e "$work/stop" ] || break; echo "$i"; sleep 0.01; done) |
@@ -188,53 +180,20 @@ node "$new" topic config get many retention.ms -o json | grep -q 600000 || fail 
 # A rollback must work until the feature levels are raised.
 for program in "$old" "$new"; do
   restart "$program" 3 'rollback or second upgrade'
-  if $has_features && [ "$program" = "$old" ]; then check_mixed_mirror; fi
+  if [ "$program" = "$old" ]; then check_mixed_mirror; fi
 done
 echo "ok    broker 3 was rolled back to $release and upgraded again"
 
-# 0.1.0 has no transactions.
-if [ "$level_before" = 0 ]; then
-  if echo early | node "$new" produce many --transactional-id early --timeout 5s > "$work/early" 2>&1; then
-    fail 'a transaction started before the feature level was raised'
-  fi
-  [ "$(level transaction.version)" = 0 ] ||
-    fail "unexpected transaction.version: $(level transaction.version)"
-  grep -q 'requires feature level' "$work/early" ||
-    fail "the transactional producer's error does not mention the feature level: $(cat "$work/early")"
-  echo 'ok    transactional producers get an error that names the required feature level'
-fi
-if ! $has_features; then
-  if new_member readers many > "$work/early-member" 2>&1; then
-    fail "a KIP-848 consumer joined before the feature level was raised: $(cat "$work/early-member")"
-  fi
-  grep -q 'UNSUPPORTED_VERSION' "$work/early-member" || fail "expected UNSUPPORTED_VERSION: $(cat "$work/early-member")"
-  echo 'ok    KIP-848 consumers get UNSUPPORTED_VERSION until the feature level is raised'
-else
-  check_feature_data
-fi
-# Level 3 (0.4.0) added the machine to a broker's registration.
-if [ "$level_before" -lt 3 ]; then
-  [ "$(machines)" = 0 ] || fail 'a machine was recorded before the feature level was raised'
-fi
+check_feature_data
 node "$new" cluster features upgrade > "$work/features" 2>&1 || fail "the feature level cannot be raised: $(cat "$work/features")"
 [ "$(level jackdaw.version)" = "$latest_level" ] || fail "the feature level was not raised to $latest_level"
 in_sync 'after the feature level was raised'
 echo "ok    the feature level stayed at $level_before while releases were mixed, and is $latest_level after the upgrade"
-for _ in $(seq 100); do
-  if [ "$(machines)" = 3 ]; then break; fi
-  sleep 0.2
-done
-[ "$(machines)" = 3 ] || fail "only $(machines) of 3 brokers have registered their machine"
-echo 'ok    the brokers have registered their machines without a further restart'
-if [ -n "$queue_user" ]; then
-  touch "$work/upgraded"
-  wait "$queue_user" || fail "the queue: $(cat "$work/queue.log")"
-  queue_user=
-  node "$new" topic config get mail jackdaw.queue.role -o json | grep -q '"jobs"' || fail 'the queue was not marked'
-  echo "ok    the queue ran $(tail -n 1 "$work/queue.log") during the upgrade, is marked, and works with both libraries"
-fi
-if $has_features; then check_migrated_mirror; fi
-[ "$(level transaction.version)" = 2 ] || fail "transaction.version was not raised: $(level transaction.version)"
+touch "$work/upgraded"
+wait "$queue_user" || fail "the queue: $(cat "$work/queue.log")"
+queue_user=
+echo "ok    the queue ran $(tail -n 1 "$work/queue.log") during the upgrade, and works with both libraries"
+check_mirror_with_old_cli
 echo within | node "$new" produce many --transactional-id early > "$work/within" 2>&1 ||
   fail "a transaction failed: $(cat "$work/within")"
 node "$new" consume many --from-beginning --exit --isolation-level read_committed 2> /dev/null | sort -n > "$work/committed"
@@ -249,8 +208,8 @@ echo 'ok    classic and KIP-848 consumers can use a group created before the upg
 node "$new" topic create later --partitions 3 --replication-factor 3 > /dev/null
 echo 'ok    topic configs are preserved, and new topics can be created'
 
-# A rollback must now be rejected, because the old release cannot read the new data. 0.1.0 has a different message.
-if [ "$level_before" -gt 0 ] && [ "$level_before" -lt "$latest_level" ]; then
+# A rollback must now be rejected, because the old release cannot read the new data.
+if [ "$level_before" -lt "$latest_level" ]; then
   kill "${pids[3]}"
   wait "${pids[3]}" || true
   start "$old" 3
