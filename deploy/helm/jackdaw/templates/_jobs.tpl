@@ -195,7 +195,7 @@ fi
 {{- end }}
 # The other commands do not work below the minimum level, so this comes first.
 check_level() {
-  features=$(jackdaw cluster features -o json --timeout 10s) || return
+  features=$(jackdaw -q cluster features -o json --timeout 10s) || return
   step=$(echo "$features" | node -p '
     const { level, maxSupported } = JSON.parse(fs.readFileSync(0)).find(({ name }) => name === "jackdaw.version") ?? {};
     level >= 7 ? "none" : maxSupported >= 7 ? "raise" : "stop"') || return
