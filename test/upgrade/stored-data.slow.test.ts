@@ -38,7 +38,10 @@ for (const release of storedReleases) {
   test(`F15: a \`dev up\` directory of ${release} opens, and raises all of its levels`, async (t) => {
     const cluster = await StoredCluster.unpack(release);
     const directory = ['--data-dir', join(cluster.directory, 'dev')];
-    t.after(() => cluster.jackdaw(['dev', 'down', ...directory]).finally(() => cluster.close()));
+    t.after(async () => {
+      await cluster.jackdaw(['dev', 'down', ...directory]);
+      await cluster.close();
+    });
     const [port, rpcPort, adminPort] = await freePorts(3);
     await cluster.jackdaw([
       'dev',
