@@ -18,13 +18,9 @@ export function asError(thrown: unknown): Error {
 
 /**
  * Makes `instanceof` accept the errors of this class from every copy of the code, as when an application has bundled the library
- * twice. Releases up to 0.6.0 do not mark their errors, so `isUnmarkedCopy` may recognize those in another way.
+ * twice.
  */
-export function shareAcrossCopies(
-  errorClass: { readonly prototype: Error },
-  name: string,
-  isUnmarkedCopy: (error: Error) => boolean = () => false,
-): void {
+export function shareAcrossCopies(errorClass: { readonly prototype: Error }, name: string): void {
   const mark = Symbol.for(`jackdaw.${name}`);
   Object.defineProperty(errorClass.prototype, mark, { value: true });
   Object.defineProperty(errorClass, Symbol.hasInstance, {
@@ -32,7 +28,7 @@ export function shareAcrossCopies(
       // A subclass inherits this method, but must match only its own instances.
       if (this !== errorClass) return Function.prototype[Symbol.hasInstance].call(this, value);
       try {
-        return isErrorObject(value) && (mark in value || isUnmarkedCopy(value));
+        return isErrorObject(value) && mark in value;
       } catch {
         // An error's properties can be getters that throw.
         return false;

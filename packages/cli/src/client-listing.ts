@@ -33,7 +33,7 @@ const remedies = new Map<ConnectedClient['telemetry'], string>([
 
 /** Explains missing metrics, and warns about what the list omits. Returns the exit code. */
 export function reportGaps(out: Output, list: ClientList): ExitCode {
-  const { clients, unreachableBrokers, outdatedBrokers, omittedConnections } = list;
+  const { clients, unreachableBrokers, omittedConnections } = list;
   if (list.isOwnOnly) out.note("only your own user's clients are shown; the others need DESCRIBE on the cluster");
   if (out.isHumanReadable && clients.length > 0 && !list.hasSubscriptions) {
     out.note('clients send no metrics without a subscription; create one with `jackdaw client subscribe`');
@@ -44,7 +44,6 @@ export function reportGaps(out: Output, list: ClientList): ExitCode {
   const missing = 'the output omits the connections and the metrics there';
   const warnings = [
     ...(unreachableBrokers.length > 0 ? [`no response from ${brokersText(unreachableBrokers)}; ${missing}`] : []),
-    ...(outdatedBrokers.length > 0 ? [`${brokersText(outdatedBrokers)} must be upgraded to list clients; ${missing}`] : []),
     ...(omittedConnections > 0 ? [`the output omits ${omittedConnections} connections; filter by user or address`] : []),
   ];
   for (const warning of warnings) out.warn(warning);

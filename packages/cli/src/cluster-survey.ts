@@ -63,7 +63,7 @@ export async function withCurrentMetadata(anyBroker: Cluster, claim: string): Pr
   });
 }
 
-/** Apache Kafka lacks Jackdaw's APIs, and so does a cluster with an older release or feature level. */
+/** Apache Kafka lacks Jackdaw's APIs, and so may an old cluster, which `cluster health` accepts. */
 export function isUnsupported(error: unknown): boolean {
   return error instanceof UnsupportedError || (error instanceof KafkaError && error.codeName === 'UNSUPPORTED_VERSION');
 }
@@ -142,8 +142,5 @@ async function positionOf(cluster: Cluster, nodeId: number): Promise<NodePositio
   const request = { clientSoftwareName: 'jackdaw-client', clientSoftwareVersion: softwareVersion };
   const body = await cluster.callNode(nodeId, apis.apiVersions, request, { lane });
   const isJackdaw = body.supportedFeatures.some(({ name }) => name === jackdawVersionFeature);
-  return {
-    appliedIndex: isJackdaw ? body.finalizedFeaturesEpoch : null,
-    featureLevel: body.finalizedFeatures.find(({ name }) => name === jackdawVersionFeature)?.maxVersionLevel ?? 0,
-  };
+  return { appliedIndex: isJackdaw ? body.finalizedFeaturesEpoch : null };
 }

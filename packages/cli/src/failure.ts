@@ -82,7 +82,7 @@ export function describeFailure(error: unknown): Failure {
       return {
         code: 'UNSUPPORTED',
         message: error.message,
-        hint: "the broker's version is not compatible with this command",
+        hint: "this command needs Jackdaw's brokers, or a newer version of Apache Kafka",
         exitCode: exitCodes.failed,
       };
     default:

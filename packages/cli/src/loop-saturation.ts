@@ -1,5 +1,5 @@
 /**
- * Finds the brokers whose event loop is saturated, for `jackdaw doctor`. Apache Kafka and older releases report no load.
+ * Finds the brokers whose event loop is saturated, for `jackdaw doctor`. Apache Kafka reports no load.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apis, type Cluster } from '@jackdaw/client';

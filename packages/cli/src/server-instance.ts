@@ -72,8 +72,7 @@ export function configuredPorts({ listeners, controllerListener, api, consolePor
 
 function shiftedSettings(config: BrokerConfig, instance: number, shift: number): Map<string, string> {
   const settings = new Map<string, string>();
-  // Default the rack to the machine's name. Below `jackdaw.version` 3, only the rack keeps a partition's replicas on different
-  // machines.
+  // Default the rack to the machine's name, because Kafka's tools and clients know only racks.
   if (config.rack === null) settings.set('broker.rack', config.machine);
   if (instance === 1) return settings;
   settings.set('jackdaw.instance', String(instance));

@@ -8,7 +8,6 @@ import {
   type TopicDependent,
   type TopicUser,
   type UsageCoverage,
-  type UsageReport,
 } from '@jackdaw/client';
 import { dependentResourceOf } from '@jackdaw/protocol';
 import { formatDuration } from './input/quantities.ts';
@@ -21,24 +20,10 @@ import { escapeControls } from './output/table.ts';
 const currentUserMs = 300_000;
 const maxMentions = 5;
 
-/** Returns a warning for each kind of broker whose users are missing. */
-export function coverageWarnings({ unreachableBrokers, outdatedBrokers }: UsageCoverage): string[] {
-  const missing = 'the producers and readers there are unknown';
-  return [
-    ...(unreachableBrokers.length > 0 ? [`no response from ${brokersText(unreachableBrokers)}; ${missing}`] : []),
-    ...(outdatedBrokers.length > 0 ? [`${brokersText(outdatedBrokers)} must be upgraded to record usage; ${missing}`] : []),
-  ];
-}
-
-/** Only a warning, and no failure, because scripts have run these commands against such brokers. */
-export function warnOfUnknownDependents(out: Output, { brokersWithoutDependents: brokers }: UsageReport): void {
-  if (brokers.length > 0) out.warn(`${brokersText(brokers)} must be upgraded to report what depends on a topic`);
-}
-
-/** Adds the kind `unknown` if a broker is too old to report dependents, so that an empty list means that there are none. */
-export function withUnknownDependents(dependents: readonly TopicDependent[], report: UsageReport): readonly TopicDependent[] {
-  const isListed = dependents.some(({ kind }) => kind === 'unknown');
-  return report.brokersWithoutDependents.length === 0 || isListed ? dependents : [...dependents, { kind: 'unknown', name: null }];
+/** Returns a warning if the users of some brokers are missing, or else null. */
+export function coverageWarning({ unreachableBrokers }: UsageCoverage): string | null {
+  if (unreachableBrokers.length === 0) return null;
+  return `no response from ${brokersText(unreachableBrokers)}; the producers and readers there are unknown`;
 }
 
 export function dependentsText(dependents: readonly TopicDependent[], max = maxMentions): string {
@@ -81,8 +66,8 @@ export async function warnBeforeDeletion(
   }
   if (mentionsUsers)
     for (const name of queues) out.note(`to delete a whole queue, use \`jackdaw queue delete ${shellQuote(name)}\``);
-  for (const warning of coverageWarnings(report)) out.note(warning);
-  warnOfUnknownDependents(out, report);
+  const warning = coverageWarning(report);
+  if (warning !== null) out.note(warning);
 }
 
 function abridge(mentions: readonly string[], max = maxMentions): string {

@@ -211,6 +211,7 @@ export {
 } from './admin/configs.ts';
 export {
   describeFeatures,
+  isJackdawCluster,
   updateFeatures,
   type FeatureDescription,
   type FeatureDescriptions,
@@ -354,7 +355,7 @@ export { searchedFinishedJobs } from './queues/queued-jobs.ts';
 export { declareQueue } from './queues/declare-queue.ts';
 export { updateQueue } from './queues/update-queue.ts';
 export { setQueuePaused } from './queues/pause-queue.ts';
-export { needsJobFeatures, QueueError, throwWithHint } from './queues/queue-error.ts';
+export { needsJackdaw, QueueError, throwWithHint } from './queues/queue-error.ts';
 export {
   checkNewQueueName,
   orderKey,
@@ -412,8 +413,6 @@ export {
 } from './admin/lag-assessment.ts';
 export { describeShareBacklog, describeShareProgress, type ShareBacklog } from './admin/share-backlog.ts';
 export {
-  supportsJobFeatures,
-  supportsJobControl,
   updateShareLocks,
   type LockRequest,
   type LockResponse,

@@ -19,7 +19,7 @@ export interface LockUpdate {
   readonly deliveryCountLimit?: number | undefined;
   /** Replaces the group's lock duration for a renewal. */
   readonly lockMs?: number | undefined;
-  /** True for a release that uses no attempt. It needs `supportsJobControl`. */
+  /** True for a release that uses no attempt. */
   readonly isPostponed?: boolean;
   /** True for a renewal if the member isolates crashes, and may run other records beside this one. */
   readonly mayBeBystander?: boolean;
@@ -58,30 +58,12 @@ export interface LockResponse {
   readonly partitions: readonly (readonly LockResult[] | KafkaError)[];
 }
 
-export const jobFeatureLevel = 4;
-export const jobControlLevel = 5;
 const maxErrorMessageLength = 2_000;
 const resultNames: ReadonlyMap<number, LockResult> = new Map([
   [shareLockResult.applied, 'applied'],
   [shareLockResult.complete, 'complete'],
   [shareLockResult.lost, 'lost'],
 ]);
-
-/** Returns whether the brokers support UpdateShareLocks, and the other features of job queues that need `jackdaw.version` 4. */
-export function supportsJobFeatures(cluster: Cluster): Promise<boolean> {
-  return hasLevel(cluster, jobFeatureLevel);
-}
-
-/** Returns whether the brokers have `jackdaw.version` 5, which postponed jobs and skipped occurrences need. */
-export function supportsJobControl(cluster: Cluster): Promise<boolean> {
-  return hasLevel(cluster, jobControlLevel);
-}
-
-async function hasLevel(cluster: Cluster, level: number): Promise<boolean> {
-  const draft = { clientSoftwareName: 'jackdaw-client', clientSoftwareVersion: '1' };
-  const { finalizedFeatures } = await cluster.callAny(apis.apiVersions, draft);
-  return finalizedFeatures.some(({ name, maxVersionLevel }) => name === 'jackdaw.version' && maxVersionLevel >= level);
-}
 
 /** Sends one request to the partitions' leader, without retries. Resolves once the acknowledgements are persisted. */
 export async function updateShareLocks(cluster: Cluster, nodeId: number, request: LockRequest): Promise<LockResponse> {

@@ -46,7 +46,7 @@ export interface ShareFetchOptions {
    * naming a partition adds it to the session.
    */
   readonly acknowledgements?: readonly Acknowledgement[];
-  /** Waits until the leader has records, but acquires none. It needs `supportsJobFeatures`. */
+  /** Waits until the leader has records, but acquires none. Apache Kafka does not support it. */
   readonly isWaitOnly?: boolean;
 }
 

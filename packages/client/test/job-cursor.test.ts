@@ -21,11 +21,7 @@ test('the cursor of 500 long partitions in two topics survives encoding, and fit
   );
 });
 
-test('a cursor of release 0.7.0 is accepted, and a malformed one is rejected', () => {
-  const endOffsetOf = decodeCursor(`${jobs}:0:17,${jobs}:2:4`);
-  assert.deepEqual(
-    [0, 1, 2].map((partition) => endOffsetOf({ topicId: jobs, partition })),
-    [17, 0, 4],
-  );
-  for (const cursor of ['', 'page.2', jobs, `${jobs}.-1`]) assert.throws(() => decodeCursor(cursor), /is not a cursor/);
+test('a malformed cursor is rejected', () => {
+  for (const cursor of ['', 'page.2', jobs, `${jobs}.-1`, `${jobs}:0:17`])
+    assert.throws(() => decodeCursor(cursor), /is not a cursor/);
 });

@@ -7,7 +7,7 @@ import { Cluster } from '../src/cluster.ts';
 import { startFakeBroker, type FakeBroker } from './fake-broker.ts';
 
 type Topic = DescribeTopicUsageResponse['topics'][number];
-type Response = Pick<DescribeTopicUsageResponse, 'brokerIds' | 'observedMs' | 'topics'> & { hasDependents?: boolean };
+type Response = Pick<DescribeTopicUsageResponse, 'brokerIds' | 'observedMs' | 'topics'>;
 
 const orders: Topic = {
   name: 'orders',
@@ -19,7 +19,7 @@ const orders: Topic = {
 };
 const idle: Response = { brokerIds: [1, 2], observedMs: 9_000, topics: [orders] };
 
-/** Asks one fake broker for each response. Null stands for a broker of a release that lacks the API. */
+/** Asks one fake broker for each response. Null stands for a broker of Apache Kafka, which lacks the API. */
 async function reportOf(context: TestContext, responses: readonly (Response | null)[]): Promise<UsageReport> {
   const brokers: FakeBroker[] = [];
   for (const response of responses) {
@@ -73,12 +73,8 @@ test("a client's rates are added up, and the shortest times count", async (conte
   assert.match(explainUnobserved(report, 20_000) ?? '', /unused for 20 s, .* only the 8 s since .* retry in 12 s$/);
 });
 
-test('a broker of an older release makes every topic unobserved', async (context) => {
-  const report = await reportOf(context, [idle, null]);
-  assert.deepEqual([report.observedMs, report.topics.get('orders')?.unusedMs], [0, 0]);
-  assert.deepEqual([report.outdatedBrokers, report.unreachableBrokers], [[2], []]);
-  assert.match(explainUnobserved(report, 1_000) ?? '', /upgrade broker 2$/);
-  await assert.rejects(reportOf(context, [null, null]), { name: 'UnsupportedError' });
+test('Apache Kafka is reported as unsupported', async (context) => {
+  await assert.rejects(reportOf(context, [null, null]), { name: 'UnsupportedError', message: /^Apache Kafka does not record/ });
 });
 
 test('a broker that the client was not told about makes every topic unobserved', async (context) => {
@@ -95,11 +91,10 @@ test('a topic is unobserved if a broker lacks it, or has another one of that nam
   }
 });
 
-test('dependents are merged, an unknown kind is kept unnamed, and a broker without them is reported', async (context) => {
+test('dependents are merged, and an unknown kind is kept unnamed', async (context) => {
   const queue = { kind: topicDependentKinds.indexOf('queue'), name: 'orders' };
   const withDependents = (...dependents: Topic['dependents']) => ({
     ...idle,
-    hasDependents: true,
     topics: [{ ...orders, dependents }],
   });
   const report = await reportOf(context, [withDependents({ kind: 100, name: 'new' }, queue), withDependents(queue), idle]);
@@ -107,5 +102,4 @@ test('dependents are merged, an unknown kind is kept unnamed, and a broker witho
     { kind: 'queue', name: 'orders' },
     { kind: 'omitted', name: null },
   ]);
-  assert.deepEqual([report.brokersWithoutDependents, report.topics.get('orders')?.unusedMs], [[3], 9_000]);
 });

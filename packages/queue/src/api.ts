@@ -65,7 +65,7 @@ export interface QueueDifference {
    * - `superseded`: a higher revision has been declared.
    * - `unsafe`: the change could delete jobs, free ids early or reorder jobs.
    * - `already-applied`: the option or the setting has changed since this revision was applied.
-   * - `unsupported`: the brokers are below `jackdaw.version` 7.
+   * - `unsupported`: the cluster runs Apache Kafka.
    */
   readonly reason: 'superseded' | 'unsafe' | 'already-applied' | 'unsupported';
 }
@@ -75,7 +75,7 @@ export type JobState = 'waiting' | 'running' | 'backoff' | 'delayed' | 'repeatin
 
 /**
  * How a finished job has ended. A `discarded` job has failed, and is no longer among the queue's dead letters. The outcome is
- * `unknown` for old jobs, and below `jackdaw.version` 6.
+ * `unknown` for old jobs.
  */
 export type JobOutcome = 'completed' | 'removed' | 'discarded' | 'unknown';
 

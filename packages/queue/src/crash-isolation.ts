@@ -12,8 +12,8 @@
  * Their handlers may run for hours, or wait for each other's queues, so workers hold each other up for a limited time. After
  * that, only their interrupted jobs still wait for the turn to end, and those for a few minutes at most.
  *
- * Kafka and older Jackdaw brokers do not report interruptions. With them, a job on one of its last two attempts starts at once
- * and pauses its own worker's fetching, even after ordinary errors.
+ * Apache Kafka does not report interruptions. There, a job on one of its last two attempts starts at once and pauses its own
+ * worker's fetching, even after ordinary errors.
  */
 import { firstIsolatedAttempt, previousAttempts } from '@jackdaw/protocol';
 import type { HeldJob } from './held-job.ts';

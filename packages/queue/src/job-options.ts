@@ -18,8 +18,8 @@ export interface OutgoingJob {
   readonly isDeduplicated: boolean;
   /** Overrides the choice by key or id. */
   readonly partition?: number;
-  /** Names what the job uses of `jackdaw.version` 4, for an error message. Null if it works with older brokers and Kafka. */
-  readonly newFeature: string | null;
+  /** Names what the job uses that Apache Kafka lacks, for an error message. Null if there is nothing. */
+  readonly jackdawFeature: string | null;
 }
 
 const jobOptionNames: readonly string[] = ['key', 'attempts', 'backoff', 'maxBackoff', 'timeout', 'headers', 'signal'];
@@ -45,7 +45,12 @@ export function jobToAdd(topic: string, data: unknown, options: AddOptions): Out
   const id = jobId ?? (delayMs > 0 ? randomUUID().slice(0, -unindexedSuffix.length) + unindexedSuffix : randomUUID());
   const job = encodeJob({ id, topic, timing, deliverId: jobId ?? null }, data, options);
   if (jobId === undefined) return job;
-  return { ...job, headers: [...job.headers, { key: dedupIdHeader, value: jobId }], isDeduplicated: true, newFeature: 'a jobId' };
+  return {
+    ...job,
+    headers: [...job.headers, { key: dedupIdHeader, value: jobId }],
+    isDeduplicated: true,
+    jackdawFeature: 'a jobId',
+  };
 }
 
 /** Like `jobToAdd`, for data that a user has typed. The text is stored as it is, so that its numbers keep all their digits. */
@@ -74,7 +79,7 @@ export function jobToRepeat(topic: string, id: string, data: unknown, options: R
     throw new TypeError(`skipIfUnfinished must be a boolean, not ${shown(skipIfUnfinished)}.`);
   const timing = [...repeatHeaders(options), ...(skipIfUnfinished ? [{ key: skipOverlapHeader, value: 'true' }] : [])];
   const placement = { id, deliverId: repeatPrefix + id, topic, timing };
-  return { ...encodeJob(placement, data, options), newFeature: 'a repeating job' };
+  return { ...encodeJob(placement, data, options), jackdawFeature: 'a repeating job' };
 }
 
 /**
@@ -91,7 +96,7 @@ export function jobsToCancel(id: string): OutgoingJob[] {
 /** Returns the record that cancels the pending one with this `deliver-id` in a partition. Each header gets the id. */
 export function cancellationOf(id: string, headerNames: readonly string[] = ['deliver-id']): OutgoingJob {
   const headers = headerNames.map((key) => ({ key, value: id }));
-  return { id, key: null, value: null, headers, isScheduled: true, isDeduplicated: false, newFeature: null };
+  return { id, key: null, value: null, headers, isScheduled: true, isDeduplicated: false, jackdawFeature: null };
 }
 
 interface Placement {
@@ -113,8 +118,8 @@ function encodeJob({ id, topic, timing, deliverId }: Placement, data: unknown, o
   if (options.timeout !== undefined) headers.unshift({ key: jobHeaders.timeoutMs, value: String(toTimeoutMs(options.timeout)) });
   if (isScheduled) pushAll(headers, [...timing, { key: 'deliver-to', value: topic }]);
   if (isScheduled && deliverId !== null) headers.push({ key: 'deliver-id', value: deliverId });
-  const newFeature = policy.length > 0 ? 'a job with its own attempts or backoff' : null;
-  return { id, key: key ?? null, value: encodeData(data), headers, isScheduled, isDeduplicated: false, newFeature };
+  const jackdawFeature = policy.length > 0 ? 'a job with its own attempts or backoff' : null;
+  return { id, key: key ?? null, value: encodeData(data), headers, isScheduled, isDeduplicated: false, jackdawFeature };
 }
 
 export function toTimeoutMs(timeout: unknown): number {

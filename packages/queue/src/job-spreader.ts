@@ -2,7 +2,7 @@
  * Spreads the jobs of a rate-limited queue evenly. The producer would fill one partition at a time, and each partition has only
  * its share of the rate.
  */
-import { describeConfigs, queueNames, supportsJobControl, type Cluster, type TopicMetadata } from '@jackdaw/client';
+import { describeConfigs, isJackdawCluster, queueNames, type Cluster, type TopicMetadata } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 
 export class JobSpreader {
@@ -31,7 +31,7 @@ export class JobSpreader {
 
   async #mayHaveLimit(queue: string): Promise<boolean> {
     if (this.#isDenied) return true;
-    if (!(await supportsJobControl(this.#cluster))) return false;
+    if (!(await isJackdawCluster(this.#cluster))) return false;
     const [group] = await describeConfigs(this.#cluster.probing(), [{ type: 'group', name: queueNames(queue).groupId }]);
     this.#isDenied = group?.error?.code === ErrorCode.GROUP_AUTHORIZATION_FAILED;
     return this.#isDenied || Number(group?.entries.find(({ name }) => name === 'share.delivery.rate.limit')?.value) > 0;

@@ -6,4 +6,4 @@ export class JobTimeoutError extends Error {
   override readonly name = 'JobTimeoutError';
 }
 
-shareAcrossCopies(JobTimeoutError, 'JobTimeoutError', ({ name }) => name === 'JobTimeoutError');
+shareAcrossCopies(JobTimeoutError, 'JobTimeoutError');

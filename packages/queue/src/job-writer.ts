@@ -8,11 +8,10 @@ import { errorMessageOf } from '@jackdaw/base';
 import {
   CancellationResults,
   cronMisreadingOf,
+  isJackdawCluster,
   listScheduledRecords,
   QueueError,
   queueNames,
-  supportsJobControl,
-  supportsJobFeatures,
   type Cluster,
   type Producer,
   type ScheduledRecord,
@@ -60,11 +59,11 @@ export class JobWriter {
     connect: () => Promise<void> = () => Promise.resolve(),
   ) {
     const { clock } = cluster.options.platform;
-    const levelCheck = (supports: typeof supportsJobFeatures): CachedCheck<boolean> =>
-      new CachedCheck(clock, () => cluster.retrying(() => supports(cluster), { what: 'check the feature level' }));
-    const levels = { jobFeatures: levelCheck(supportsJobFeatures), jobControl: levelCheck(supportsJobControl) };
+    const isJackdaw = new CachedCheck(clock, () =>
+      cluster.retrying(() => isJackdawCluster(cluster), { what: 'describe the features' }),
+    );
     const checksOf = (topicName: string, find: typeof findJobTopic): TopicChecks => ({
-      ...levels,
+      isJackdaw,
       topic: new CachedCheck(clock, () => connect().then(() => find(cluster, queue))),
       deduplication: new CachedCheck(clock, () => expectDeduplication(cluster, queue, topicName)),
     });
@@ -103,8 +102,7 @@ export class JobWriter {
   replace(job: OutgoingJob, signal: Signal): Promise<unknown> {
     return this.#exclusively(job.id, async () => {
       const topic = await this.#fetchTopic();
-      const isByKey = job.key !== null && (await this.#scheduleChecks.jobControl.get());
-      const partition = hashPartition((isByKey ? job.key : null) ?? job.id, topic);
+      const partition = hashPartition(job.key ?? job.id, topic);
       // Cancel first. Otherwise two processes that choose different partitions could cancel each other's job.
       await this.#writeTo(partitionsExcept(topic, partition), cancellationOf(job.id), signal);
       await this.#writeTo([partition], job, topic.partitions.length === 1 ? signal : undefined);
@@ -189,12 +187,6 @@ export class JobWriter {
   }
 
   async #expectSkipping(): Promise<void> {
-    if (!(await this.#jobChecks.jobControl.get())) {
-      throw new QueueError(
-        'UNSUPPORTED',
-        'skipIfUnfinished needs jackdaw.version 5. Upgrade all brokers, and then see `jackdaw cluster features`.',
-      );
-    }
     await this.#jobChecks.deduplication.get().catch((error: unknown) => {
       throw new QueueError('FAILED', `skipIfUnfinished relies on job ids. ${errorMessageOf(error)}`, { cause: error });
     });

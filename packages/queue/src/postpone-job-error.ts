@@ -1,7 +1,7 @@
 /** The error with which a handler puts its job back for later. */
 import { shareAcrossCopies } from '@jackdaw/base';
 import { toDurationMs } from '@jackdaw/client';
-import { hasDelay, type RetryJobOptions } from './retry-job-error.ts';
+import type { RetryJobOptions } from './retry-job-error.ts';
 
 /** Runs the job again after a delay, without using an attempt. It is not a failure, so `onError` is not called. */
 export class PostponeJobError extends Error {
@@ -14,4 +14,4 @@ export class PostponeJobError extends Error {
   }
 }
 
-shareAcrossCopies(PostponeJobError, 'PostponeJobError', (error) => error.name === 'PostponeJobError' && hasDelay(error));
+shareAcrossCopies(PostponeJobError, 'PostponeJobError');

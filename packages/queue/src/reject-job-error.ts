@@ -6,4 +6,4 @@ export class RejectJobError extends Error {
   override readonly name: string = 'RejectJobError';
 }
 
-shareAcrossCopies(RejectJobError, 'RejectJobError', ({ name }) => name === 'RejectJobError');
+shareAcrossCopies(RejectJobError, 'RejectJobError');

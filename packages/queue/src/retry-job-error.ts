@@ -18,8 +18,4 @@ export class RetryJobError extends Error {
   }
 }
 
-shareAcrossCopies(RetryJobError, 'RetryJobError', (error) => error.name === 'RetryJobError' && hasDelay(error));
-
-export function hasDelay(error: Error): boolean {
-  return 'delayMs' in error && Number.isSafeInteger(error.delayMs);
-}
+shareAcrossCopies(RetryJobError, 'RetryJobError');

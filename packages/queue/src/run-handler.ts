@@ -17,7 +17,8 @@ export interface HandlerContext<Data> {
   readonly timeoutMs: number | undefined;
   /** Returns true unless the queue is known to be unordered. */
   readonly mayBeOrdered: () => boolean;
-  readonly canPostpone: () => boolean;
+  /** False on Apache Kafka. */
+  readonly canPostpone: boolean;
   readonly onError: (error: Error, job?: Job<Data>) => void;
 }
 
@@ -63,7 +64,7 @@ export async function runHandler<Data>(held: HeldJob, context: HandlerContext<Da
     return 'accept';
   } catch (thrown) {
     const error = toError(thrown);
-    const isPostponed = error instanceof PostponeJobError && context.canPostpone();
+    const isPostponed = error instanceof PostponeJobError && context.canPostpone;
     if (!isPostponed) onError(error instanceof PostponeJobError ? notPostponed(error) : error, job);
     const isRejected = error instanceof RejectJobError;
     // Only a dead letter keeps the details. The queue's attempts can change at any time, so only the job's own rule that out.
@@ -90,8 +91,7 @@ function onSignalIgnored<Data>({ id, key }: Job<Data>, { mayBeOrdered, onError }
 }
 
 function notPostponed(cause: PostponeJobError): Error {
-  const remedy = 'Upgrade the brokers, and run: jackdaw cluster features upgrade';
-  return new Error(`Postponing a job needs Jackdaw with jackdaw.version 5, so this attempt counts. ${remedy}`, { cause });
+  return new Error('Apache Kafka cannot postpone a job, so this attempt counts.', { cause });
 }
 
 /** A handler can throw anything, including a revoked proxy, on which even `instanceof` throws. */

@@ -1,6 +1,6 @@
 /**
- * The job source for Apache Kafka and for older Jackdaw clusters. It uses only share sessions, so a job loses its lock when its
- * partition's leader changes, and cannot have a backoff of its own.
+ * The job source for Apache Kafka. It uses only share sessions, so a job loses its lock when its partition's leader changes, and
+ * cannot have a backoff of its own.
  */
 import { setRepeating, type Timer } from '@jackdaw/base';
 import type { SharedPartition } from '@jackdaw/client';
@@ -15,8 +15,7 @@ import { planFetches, shortPollMs } from './plan-fetches.ts';
  */
 const lockCheckIntervalMs = 200;
 const unsupportedRetry =
-  "A job's own attempts, backoff or retry delay need Jackdaw brokers with jackdaw.version 4, " +
-  "so the queue's settings were used. Restart the worker after upgrading the cluster.";
+  "Apache Kafka does not support a job's own attempts, backoff or retry delay, so the queue's settings were used.";
 
 export class SessionSource implements JobSource {
   readonly #options: JobSourceOptions;

@@ -1,5 +1,5 @@
 /** Sends jobs to one of a queue's topics in the order of the calls, after checking that the topic supports what each job uses. */
-import { KafkaError, needsJobFeatures, partitionForKey, throwWithHint, type Producer, type TopicMetadata } from '@jackdaw/client';
+import { KafkaError, needsJackdaw, partitionForKey, throwWithHint, type Producer, type TopicMetadata } from '@jackdaw/client';
 import { duplicateIdMessage, ErrorCode } from '@jackdaw/protocol';
 import type { CachedCheck } from './cached-check.ts';
 import type { OutgoingJob } from './job-options.ts';
@@ -7,10 +7,7 @@ import type { JobSpreader } from './job-spreader.ts';
 
 export interface TopicChecks {
   readonly topic: CachedCheck<TopicMetadata>;
-  /** Resolves to whether the brokers have `jackdaw.version` 4. */
-  readonly jobFeatures: CachedCheck<boolean>;
-  /** Resolves to whether they have `jackdaw.version` 5. */
-  readonly jobControl: CachedCheck<boolean>;
+  readonly isJackdaw: CachedCheck<boolean>;
   readonly deduplication: CachedCheck<void>;
 }
 
@@ -42,15 +39,13 @@ export class TopicWriter {
 
   /** Resolves once the job, or an earlier one with its `jobId`, is committed. */
   async write(job: OutgoingJob, signal: AbortSignal | undefined): Promise<StoredJob> {
-    const checked = job.newFeature === null ? this.#checks.topic.get() : this.#checkFeatures(job, job.newFeature);
-    const byKey = !job.isScheduled || (job.key !== null && this.#checks.topic.get().then(() => this.#checks.jobControl.get()));
+    const checked = job.jackdawFeature === null ? this.#checks.topic.get() : this.#checkFeatures(job, job.jackdawFeature);
     // The checks differ between jobs, so each job also waits for its predecessor. The result is wrapped, so that the next job
     // does not wait for the broker's response.
-    const handedOver = Promise.allSettled([checked, byKey, this.#lastHandedOver]).then(([topic, isByKey]) => {
+    const handedOver = Promise.allSettled([checked, this.#lastHandedOver]).then(([topic]) => {
       if (topic.status === 'rejected') throw topic.reason;
-      if (isByKey.status === 'rejected') throw isByKey.reason;
       signal?.throwIfAborted();
-      const partition = job.partition ?? partitionOf(job, topic.value, isByKey.value) ?? this.#spreader?.nextPartition() ?? null;
+      const partition = job.partition ?? partitionOf(job, topic.value) ?? this.#spreader?.nextPartition() ?? null;
       return { stored: this.#sendOnce(job, topic.value, partition) };
     });
     this.#lastHandedOver = handedOver;
@@ -61,7 +56,7 @@ export class TopicWriter {
 
   async #checkFeatures({ isDeduplicated }: OutgoingJob, feature: string): Promise<TopicMetadata> {
     const topic = await this.#checks.topic.get();
-    if (!(await this.#checks.jobFeatures.get())) throwWithHint(needsJobFeatures(feature));
+    if (!(await this.#checks.isJackdaw.get())) throwWithHint(needsJackdaw(feature));
     if (isDeduplicated) await this.#checks.deduplication.get();
     return topic;
   }
@@ -100,15 +95,11 @@ export class TopicWriter {
 }
 
 /**
- * A key's jobs must meet in one partition to keep their order, and those with the same id to be deduplicated. Below
- * `jackdaw.version` 5, a schedule topic ignores the key, as release 0.5.0 does. Returns null to let the producer choose.
+ * A key's jobs must meet in one partition to keep their order, and those with the same id to be deduplicated.
+ * Returns null to let the producer choose.
  */
-function partitionOf(
-  { id, key, isScheduled, isDeduplicated }: OutgoingJob,
-  topic: TopicMetadata,
-  isByKey: boolean,
-): number | null {
-  const hashed = (isByKey ? key : null) ?? (isScheduled || isDeduplicated ? id : null);
+function partitionOf({ id, key, isScheduled, isDeduplicated }: OutgoingJob, topic: TopicMetadata): number | null {
+  const hashed = key ?? (isScheduled || isDeduplicated ? id : null);
   return hashed === null ? null : hashPartition(hashed, topic);
 }
 

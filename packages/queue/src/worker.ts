@@ -6,8 +6,7 @@ import {
   orderKey,
   queueNames,
   sleepUnlessAborted,
-  supportsJobFeatures,
-  supportsJobControl,
+  isJackdawCluster,
   systemClientPlatform,
 } from '@jackdaw/client';
 import type { CloseOptions, Job, JobHandler, WorkerOptions } from './api.ts';
@@ -43,7 +42,6 @@ export class Worker<Data = unknown> {
   readonly #abandoning = new AbortController();
   readonly #lifetime: Promise<void>;
   #settings: GroupSettings | undefined;
-  #canPostpone = false;
 
   constructor(name: string, handler: JobHandler<Data>, options: WorkerOptions<Data>) {
     checkQueueName(name);
@@ -56,11 +54,10 @@ export class Worker<Data = unknown> {
     checkFunction(onError, 'onError');
     checkSignal(signal);
     const clientOptions = toClientOptions(options);
-    const context: HandlerContext<Data> = {
+    const context: Omit<HandlerContext<Data>, 'canPostpone'> = {
       handler,
       timeoutMs: options.timeout === undefined ? undefined : toTimeoutMs(options.timeout),
       mayBeOrdered: () => this.#settings?.mayBeOrdered ?? true,
-      canPostpone: () => this.#canPostpone,
       onError: (error, job) => this.#report(error, job),
     };
     this.name = name;
@@ -80,15 +77,16 @@ export class Worker<Data = unknown> {
     await this.#lifetime;
   }
 
-  async #work(cluster: Cluster, context: HandlerContext<Data>, concurrency: number): Promise<void> {
+  async #work(cluster: Cluster, partialContext: Omit<HandlerContext<Data>, 'canPostpone'>, concurrency: number): Promise<void> {
     const settings = await this.#retry(() => this.#checkQueue(cluster));
-    const hasJobFeatures = settings && (await this.#retry(() => supportsJobFeatures(cluster)));
-    if (hasJobFeatures !== null) {
+    const isJackdaw = settings && (await this.#retry(() => isJackdawCluster(cluster)));
+    if (isJackdaw !== null) {
+      const context = { ...partialContext, canPostpone: isJackdaw };
       const dispatcher = new JobDispatcher({
         cluster,
         queue: this.name,
         concurrency,
-        createSource: (options) => (hasJobFeatures ? new WatchingSource(options) : new SessionSource(options)),
+        createSource: (options) => (isJackdaw ? new WatchingSource(options) : new SessionSource(options)),
         maxAttempts: () => this.#settings?.maxAttempts ?? defaultMaxAttempts,
         run: (held) => runHandler(held, context),
         problems: this.#problems,
@@ -106,7 +104,6 @@ export class Worker<Data = unknown> {
   async #checkQueue(cluster: Cluster): Promise<GroupSettings> {
     if (this.#settings === undefined) await cluster.fetchMetadata([]);
     await findJobTopic(cluster, this.name);
-    this.#canPostpone ||= await supportsJobControl(cluster);
     // If reading the group's config was denied before, do not ask again, because the broker logs every denied request.
     if (this.#settings?.isKnown === false) return this.#settings;
     const settings = await readGroupSettings(cluster, this.name);

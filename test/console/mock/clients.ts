@@ -10,7 +10,6 @@ export const clientCoverage = {
   hasSubscriptions: false,
   isOwnOnly: true,
   unreachableBrokers: [2],
-  outdatedBrokers: [3],
   omittedConnections: 12,
 };
 
@@ -71,9 +70,7 @@ export const topicUsage: TopicUsagePage = {
   total: topicUsers.length,
   items: topicUsers,
   dependents: [{ kind: 'group', name: hostile(0), text: `group "${hostile(0)}" (unread records)` }],
-  brokersWithoutDependents: [],
   observedMs: 0,
   unusedMs: 0,
   unreachableBrokers: [2],
-  outdatedBrokers: [3],
 };

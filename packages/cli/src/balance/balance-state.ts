@@ -6,7 +6,7 @@
 import {
   describeCluster,
   describeConfigs,
-  describeFeatures,
+  isJackdawCluster,
   partitionKey,
   readBalancePace,
   storageFanOut,
@@ -19,7 +19,7 @@ import {
   type TopicMetadata,
 } from '@jackdaw/client';
 import { balanceKeys, type Placement, type PlacementBroker } from '@jackdaw/client/drain';
-import { balanceModes, jackdawLevels, jackdawVersionFeature, replicaFactorKeys, type BalanceGoals } from '@jackdaw/metadata';
+import { balanceModes, replicaFactorKeys, type BalanceGoals } from '@jackdaw/metadata';
 import { CommandError } from '../failure.ts';
 import { readMovingTopics } from '../moves/moving-topics.ts';
 import type { StorageReports } from '../moves/progress.ts';
@@ -72,18 +72,11 @@ export async function readBalance(
   };
 }
 
-/** Throws if the cluster has no balancer, or if its feature level does not enable the balancer yet. */
+/** Throws if the cluster is Apache Kafka. */
 export async function expectBalancer(cluster: Cluster): Promise<void> {
-  const feature = (await describeFeatures(cluster, { onSilent: () => undefined })).features.find(
-    ({ name }) => name === jackdawVersionFeature,
-  );
-  if (feature === undefined) {
-    const hint = 'reassign its partitions with `jackdaw partition move`';
-    throw new CommandError('UNSUPPORTED', 'this is an Apache Kafka cluster, which has no automatic balancing', { hint });
-  }
-  if (feature.level >= jackdawLevels.elasticAndSecure) return;
-  const message = `automatic balancing is not enabled at this feature level (${feature.name} is ${feature.level})`;
-  throw new CommandError('OLD_LEVEL', message, { hint: 'finish the upgrade with `jackdaw cluster features upgrade`' });
+  if (await isJackdawCluster(cluster)) return;
+  const hint = 'reassign its partitions with `jackdaw partition move`';
+  throw new CommandError('UNSUPPORTED', 'this is an Apache Kafka cluster, which has no automatic balancing', { hint });
 }
 
 async function readBalanceConfig(

@@ -39,7 +39,7 @@ export const command = defineCommand({
       await printPrincipal(context);
     } catch (error) {
       const { code } = describeFailure(error);
-      // Apache Kafka and older releases accept the token, but cannot describe its principal.
+      // Apache Kafka accepts the token, but cannot describe its principal.
       if (code === 'UNSUPPORTED') return out.note('logged in');
       if (code !== 'SASL_AUTHENTICATION_FAILED') throw error;
       const hint = "the broker's log has the reason; usually the token lacks the expected audience or the required groups claim";

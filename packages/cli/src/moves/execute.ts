@@ -135,7 +135,7 @@ export async function cancelMoves(context: Context, chosen: readonly TopicPartit
 }
 
 /**
- * Returns a lookup of each partition's current replicas. After a cancellation, Kafka and older Jackdaw releases keep the
+ * Returns a lookup of each partition's current replicas. After a cancellation, Apache Kafka keeps the
  * reassignment's replica order, so it must be read back.
  */
 async function replicasByPartition(cluster: Cluster): Promise<(one: TopicPartition) => readonly number[]> {

@@ -2,7 +2,7 @@
  * Fetches schemas from the registry, including their transitive references.
  *
  * With the query parameters in `asGateway`, a Jackdaw broker returns the schema with its references resolved, exactly as its
- * gateway and console see it. Other registries and release 0.3.0 ignore those parameters, and the references are then fetched one
+ * gateway and console see it. Other registries ignore those parameters, and the references are then fetched one
  * by one.
  */
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';

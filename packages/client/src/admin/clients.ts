@@ -71,8 +71,6 @@ export interface ClientList {
   readonly isOwnOnly: boolean;
   /** Brokers that are fenced or did not respond. Their connections, and the telemetry that they received, are missing. */
   readonly unreachableBrokers: readonly number[];
-  /** Brokers of a release that cannot list its clients. */
-  readonly outdatedBrokers: readonly number[];
   /** The connections that did not fit in a broker's response. */
   readonly omittedConnections: number;
 }
@@ -99,20 +97,19 @@ export const summaryMetricPrefixes: readonly string[] = Object.values(summaryMet
 type WireClient = DescribeClientsResponse['clients'][number];
 type WireInstance = OnBroker<WireClient['instances'][number]>;
 
-/** Throws UnsupportedError if none of the brokers that respond can list its clients. */
+/** Throws UnsupportedError on Apache Kafka. */
 export async function listClients(cluster: Cluster, query: ClientQuery = {}): Promise<ClientList> {
   const { clientId = null, user: principal = null, address = null, includeSeries = false } = query;
-  const { bodies, unreachableBrokers, outdatedBrokers } = await askEveryBroker(
+  const { bodies, unreachableBrokers } = await askEveryBroker(
     cluster,
     (nodeId) => cluster.callNode(nodeId, apis.describeClients, { clientId, principal, address, includeSeries }),
-    { what: 'list the clients', unsupported: 'listing clients requires Jackdaw 0.4.0 or later' },
+    { what: 'list the clients', unsupported: 'Apache Kafka cannot list its clients' },
   );
   return {
     clients: await mergeBrokers(bodies, new Slices('listing clients', cluster.options.platform)),
     hasSubscriptions: bodies.some(({ hasSubscriptions }) => hasSubscriptions),
     isOwnOnly: bodies.some(({ isOwnOnly }) => isOwnOnly),
     unreachableBrokers,
-    outdatedBrokers,
     omittedConnections: sum(bodies.map(({ omittedConnections }) => omittedConnections)),
   };
 }

@@ -21,7 +21,7 @@ export interface DescribedBroker {
   readonly host: string;
   readonly port: number;
   readonly rack: string | null;
-  /** Null for Apache Kafka, below `jackdaw.version` 3, and if the user may not describe the cluster. */
+  /** Null for Apache Kafka, and if the user may not describe the cluster. */
   readonly machine: string | null;
   /** The broker's number on its machine, or 1 if the machine is unknown. */
   readonly instance: number;
@@ -62,7 +62,7 @@ export async function describeCluster(cluster: Cluster): Promise<ClusterDescript
 }
 
 /**
- * Whether ACLs hide any topic from this user. Always false for Apache Kafka and for Jackdaw before 0.4.0, which do not report it.
+ * Whether ACLs hide any topic from this user. Always false for Apache Kafka, which does not report it.
  */
 export async function hasHiddenTopics(cluster: Cluster): Promise<boolean> {
   return cluster.retrying(

@@ -3,7 +3,7 @@
  */
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
-import { expectSuccess, UnsupportedError } from '../errors.ts';
+import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
 
 export interface ScheduleCounts {
@@ -12,7 +12,6 @@ export interface ScheduleCounts {
   readonly repeating: number;
 }
 
-/** Throws UnsupportedError if a partition has pending records and its leader is too old to count them. */
 export async function countSchedules(cluster: Cluster, { name, partitions }: TopicMetadata): Promise<ScheduleCounts> {
   const countOf = async (partition: number, timeoutMs: number): Promise<ScheduleCounts> => {
     const leader = await cluster.leaderOf(name, partition);
@@ -20,12 +19,9 @@ export async function countSchedules(cluster: Cluster, { name, partitions }: Top
     const body = await cluster.callNode(leader, apis.listScheduledRecords, draft);
     expectSuccess(body.errorCode, body.errorMessage);
     const result = body.topics[0]?.partitions[0];
-    expectSuccess(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, result?.errorMessage);
-    if (result !== undefined && result.pendingCount >= 0) {
-      return { pending: result.pendingCount - result.repeatingCount, repeating: result.repeatingCount };
-    }
-    if (result?.records.length === 0) return { pending: 0, repeating: 0 };
-    throw new UnsupportedError(`broker ${leader} runs an older release, which does not count pending records`);
+    if (result === undefined) throw new KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, 'the response has no result');
+    expectSuccess(result.errorCode, result.errorMessage);
+    return { pending: result.pendingCount - result.repeatingCount, repeating: result.repeatingCount };
   };
   const counts = partitions.map(({ partition }) =>
     cluster.retrying((remainingMs) => countOf(partition, remainingMs), {

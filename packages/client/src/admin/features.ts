@@ -38,6 +38,7 @@ interface Levels {
   readonly max: number;
 }
 
+const versionsRequest = { clientSoftwareName: 'jackdaw-client', clientSoftwareVersion: '1' };
 const upgradeTypes = { none: 1, safe: 2, unsafe: 3 } as const;
 
 /**
@@ -49,8 +50,7 @@ export async function describeFeatures(
 ): Promise<FeatureDescriptions> {
   const { brokers } = await describeCluster(cluster);
   const live = brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
-  const draft = { clientSoftwareName: 'jackdaw-client', clientSoftwareVersion: '1' };
-  const ask = (nodeId: number): Promise<ApiVersionsResponse> => cluster.callNode(nodeId, apis.apiVersions, draft);
+  const ask = (nodeId: number): Promise<ApiVersionsResponse> => cluster.callNode(nodeId, apis.apiVersions, versionsRequest);
   const byBroker = await askBrokers(cluster, live, { ask, what: 'describe the features', onSilent });
   if (byBroker.size === 0) throw new ConnectionError('every broker', 'no broker reported its supported features');
   const responses = [...byBroker.values()];
@@ -67,6 +67,12 @@ export async function describeFeatures(
     return { name, level: finalized.get(name) ?? 0, minSupported: min, maxSupported: max, heldBackBy };
   });
   return { epoch: newest.finalizedFeaturesEpoch, features };
+}
+
+/** Returns false for Apache Kafka. Sends one request, without retries. */
+export async function isJackdawCluster(cluster: Cluster): Promise<boolean> {
+  const { supportedFeatures } = await cluster.callAny(apis.apiVersions, versionsRequest);
+  return supportedFeatures.some(({ name }) => name === 'jackdaw.version');
 }
 
 function commonLevels(supported: readonly ReadonlyMap<string, Levels>[], name: string): Levels {

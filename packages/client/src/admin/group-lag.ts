@@ -1,10 +1,7 @@
-/**
- * Asks Jackdaw's group coordinators for the lag of groups and its history. Apache Kafka and clusters below `jackdaw.version` 3 do
- * not measure lag, and the functions then return null.
- */
-import { apis, ErrorCode, type DescribeGroupLagResponse } from '@jackdaw/protocol';
+/** Asks Jackdaw's group coordinators for the lag of groups and its history. Apache Kafka does not measure lag. */
+import { apis, type DescribeGroupLagResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
-import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
+import { expectSuccess, UnsupportedError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
 import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
 import { catchUpMsOf, defaultStuckAfterMs, trendOf, warningsOf, type LagTrend, type LagWarning } from './lag-assessment.ts';
@@ -45,7 +42,7 @@ export interface GroupLag extends LagStatus {
   readonly mayOmitTopics: boolean;
   /** Empty in a list of groups. */
   readonly partitions: readonly (TopicPartition & LagStatus)[];
-  /** Present only if a single group was measured by its coordinator. Releases up to 0.7.0 report none. */
+  /** Present only if a single group was measured by its coordinator. */
   readonly protectedOffsets?: readonly ProtectedOffset[];
 }
 
@@ -140,7 +137,7 @@ function callCoordinator<Body extends { errorCode: number }>(
     try {
       return await checked(call(await cluster.coordinatorOf('group', groupId)));
     } catch (error) {
-      if (!isUnsupported(error)) cluster.forgetCoordinator('group', groupId);
+      if (!(error instanceof UnsupportedError)) cluster.forgetCoordinator('group', groupId);
       throw error;
     }
   };
@@ -168,13 +165,9 @@ async function checked<Body extends { errorCode: number }>(response: Promise<Bod
 
 function unlessUnsupported<T>(result: Promise<T>): Promise<T | null> {
   return result.catch((error: unknown) => {
-    if (isUnsupported(error)) return null;
+    if (error instanceof UnsupportedError) return null;
     throw error;
   });
-}
-
-function isUnsupported(error: unknown): boolean {
-  return error instanceof UnsupportedError || (error instanceof KafkaError && error.code === ErrorCode.UNSUPPORTED_VERSION);
 }
 
 type MeasuredGroup = DescribeGroupLagResponse['groups'][number];

@@ -28,7 +28,7 @@ export async function findNearLimits(cluster: Cluster, brokerIds: readonly numbe
       expectSuccess(errorCode);
       return limits.filter(({ used, limit }) => used > 0 && used >= warningShare * limit).map((one) => ({ brokerId, ...one }));
     } catch (error) {
-      // Apache Kafka and older brokers report no limits.
+      // Apache Kafka reports no limits.
       if (error instanceof UnsupportedError) return [];
       throw error;
     }

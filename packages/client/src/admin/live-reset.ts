@@ -3,7 +3,7 @@
  * own the partitions, and they continue at the new offsets once they have rejoined.
  */
 import { abridged, errorMessageOf } from '@jackdaw/base';
-import { apis, ErrorCode, liveResetOffsets, type LiveResetRejection, type ResetLiveOffsetsResponse } from '@jackdaw/protocol';
+import { apis, liveResetOffsets, type LiveResetRejection, type ResetLiveOffsetsResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
 import { partitionKey, type TopicPartition } from '../records.ts';
@@ -84,9 +84,8 @@ export async function canResetLive(cluster: Cluster, group: GroupActivity): Prom
       return true;
     }
   } catch (error) {
-    const isUnsupported = error instanceof KafkaError && error.code === ErrorCode.UNSUPPORTED_VERSION;
-    if (!isUnsupported && !(error instanceof UnsupportedError)) throw error;
-    reason = 'that needs a Jackdaw cluster with jackdaw.version 6';
+    if (!(error instanceof UnsupportedError)) throw error;
+    reason = 'Apache Kafka does not support that';
   }
   if (isInactive(group)) return false;
   throw new OffsetChangeError('MUST_STOP', `the offsets of ${group.groupId} cannot be changed while it runs: ${reason}`);

@@ -3,7 +3,7 @@ import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { askBrokers } from './broker-fan-out.ts';
 
-/** Leaves out the partitions of brokers that do not respond, or that run Kafka or an older release. */
+/** Leaves out the partitions of brokers that do not respond, or that run Apache Kafka. */
 export async function listOverdueQueues(cluster: Cluster): Promise<string[]> {
   const ask = async (nodeId: number): Promise<readonly string[]> => {
     const isSupported = (await cluster.connectionTo(nodeId)).versionFor(apis.listOverdueQueues) !== undefined;

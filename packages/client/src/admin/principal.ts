@@ -12,7 +12,7 @@ export interface PrincipalDescription {
   readonly groupAclWarning: string | null;
 }
 
-/** Returns the client's identity as a broker sees it. Rejects with an UnsupportedError on Kafka, and on Jackdaw before 0.6.0. */
+/** Returns the client's identity as a broker sees it. Rejects with an UnsupportedError on Apache Kafka. */
 export async function describePrincipal(cluster: Cluster): Promise<PrincipalDescription> {
   const { principal, groups, groupAclWarning } = await requestPrincipal(cluster);
   return { principal, groups, groupAclWarning };

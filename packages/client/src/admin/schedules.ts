@@ -36,17 +36,12 @@ export interface StuckSchedule extends TopicPartition {
   readonly reason: string;
 }
 
-/**
- * A leader on release 0.3.0 does not report why it is stuck. Its partition counts as stuck once a record is overdue by this much.
- */
-const maxOverdueMs = 60_000;
-
 export interface ScheduledRecordsQuery {
   /** Defaults to all topics. */
   readonly topic?: string;
   readonly limit: number;
   readonly onlyRepeating?: boolean;
-  /** Applies only with `topic`, and from release 0.6.0. */
+  /** Applies only with `topic`. */
   readonly omitsRepeating?: boolean;
   /**
    * Called for each unreachable broker, whose records are then missing from the list. Without it, such a broker fails the call.
@@ -67,10 +62,8 @@ export async function listScheduledRecords(cluster: Cluster, query: ScheduledRec
   for (const { topic, partition, stuckReason: reason, errorCode } of listed) {
     if (reason !== null) query.onStuck?.({ topic, partition, reason, isListed: errorCode === ErrorCode.NONE });
   }
-  // A broker of an older release ignores `onlyRepeating`.
   return listed
     .flatMap(recordsOf)
-    .filter(({ repeat }) => repeat !== null || query.onlyRepeating !== true)
     .sort((one, other) => one.dueMs - other.dueMs || one.partition - other.partition || one.offset - other.offset)
     .slice(0, query.limit);
 }
@@ -88,21 +81,14 @@ function recordsOf({ topic, partition, records }: ListedPartition): ScheduledRec
   });
 }
 
-/**
- * Returns the stuck schedule partitions of the topics that the user may describe. It is cheap on brokers of release 0.4.0 or
- * later, which read no records for it.
- */
+/** Returns the stuck schedule partitions of the topics that the user may describe. The brokers read no records for this. */
 export async function listStuckSchedules(cluster: Cluster, onSilent: OnUnreachable): Promise<StuckSchedule[]> {
   await cluster.fetchMetadata([]);
   const ask = (nodeId: number): Promise<ListedPartition[]> => requestList(cluster, nodeId, { topics: null, limit: 0 });
   const byBroker = await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'stuck schedules', onSilent });
-  const nowMs = cluster.options.platform.clock.wallMs();
-  return [...byBroker.values()].flat().flatMap(({ topic, partition, stuckReason, records: [first] }) => {
-    // Release 0.3.0 reports no reason, but returns the first pending record despite the limit of 0. Use its due time instead.
-    const isOverdue = first !== undefined && first.dueMs < nowMs - maxOverdueMs;
-    const reason = stuckReason ?? (isOverdue ? "a record is overdue; the reason is in the log of the partition's leader" : null);
-    return reason === null ? [] : [{ topic, partition, reason }];
-  });
+  return [...byBroker.values()]
+    .flat()
+    .flatMap(({ topic, partition, stuckReason: reason }) => (reason === null ? [] : [{ topic, partition, reason }]));
 }
 
 async function listAll(cluster: Cluster, query: ScheduledRecordsQuery): Promise<ListedPartition[]> {
@@ -135,7 +121,7 @@ export interface ScheduledOffsets {
   readonly pending: ScheduledRecord[];
   /** Reported only for an empty list of offsets. −1 if no record is pending. */
   readonly firstPendingOffset: number;
-  /** Reported likewise, in ascending order. Null if many records are pending, or the leader runs release 0.6.0. */
+  /** Reported likewise, in ascending order. Null if many records are pending. */
   readonly pendingOffsets: readonly number[] | null;
   /** For each offset, whether its record has cancelled a pending one. Null or missing if that is unknown. */
   readonly hasCancelled: readonly (boolean | null)[];
@@ -143,7 +129,7 @@ export interface ScheduledOffsets {
 
 /**
  * Asks a schedule partition's leader which of the records at these offsets are still pending, and which have cancelled another.
- * It takes up to 10,000 offsets. The leader must run release 0.6.0 or later, unless `onlyCancellations` is set.
+ * It takes up to 10,000 offsets.
  */
 export function describeScheduledOffsets(
   cluster: Cluster,

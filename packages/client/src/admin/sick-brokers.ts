@@ -1,4 +1,4 @@
-/** Admin functions for sick and sidelined brokers. They need Jackdaw at `jackdaw.version` 5. */
+/** Admin functions for sick and sidelined brokers. Apache Kafka does not support them. */
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess } from '../errors.ts';

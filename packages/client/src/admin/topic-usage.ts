@@ -44,15 +44,11 @@ export interface UsageCoverage {
   /** The time since a broker last started, came back or was removed. It is 0 while a broker is missing. */
   readonly observedMs: number;
   readonly unreachableBrokers: readonly number[];
-  /** Brokers of a release that does not record the users of topics. */
-  readonly outdatedBrokers: readonly number[];
 }
 
 export interface UsageReport extends UsageCoverage {
   /** By name. Topics that do not exist or may not be described are left out. */
   readonly topics: ReadonlyMap<string, TopicUsage>;
-  /** Brokers of release 0.7.0, which report users but no dependents. */
-  readonly brokersWithoutDependents: readonly number[];
 }
 
 /** The shortest time for which unused topics may be listed. A shorter one is probably a number without its unit. */
@@ -60,20 +56,17 @@ export const minUnusedMs = 1_000;
 
 type WireTopic = DescribeTopicUsageResponse['topics'][number];
 
-/**
- * Describes the named topics with their users, or all topics without them. Throws UnsupportedError if none of the brokers that
- * respond records the users of topics.
- */
+/** Describes the named topics with their users, or all topics without them. Throws UnsupportedError on Apache Kafka. */
 export async function describeTopicUsage(cluster: Cluster, names: readonly string[] | null): Promise<UsageReport> {
-  const { bodies, outdatedBrokers, ...responses } = await askEveryBroker(
+  const { bodies, unreachableBrokers } = await askEveryBroker(
     cluster,
     (nodeId) => cluster.callNode(nodeId, apis.describeTopicUsage, { topics: names, wantsDependents: true }),
-    { what: 'describe the usage of topics', unsupported: 'the usage of topics requires Jackdaw 0.7.0 or later' },
+    { what: 'describe the usage of topics', unsupported: 'Apache Kafka does not record the usage of topics' },
   );
   // The responses may name brokers that were not asked, because they are new or lack this client's listener.
-  const unreachable = new Set([...responses.unreachableBrokers, ...bodies.flatMap(({ brokerIds }) => brokerIds)]);
-  for (const brokerId of [...bodies.map((body) => body.brokerId), ...outdatedBrokers]) unreachable.delete(brokerId);
-  const isComplete = bodies.length > 0 && unreachable.size === 0 && outdatedBrokers.length === 0;
+  const unreachable = new Set([...unreachableBrokers, ...bodies.flatMap(({ brokerIds }) => brokerIds)]);
+  for (const { brokerId } of bodies) unreachable.delete(brokerId);
+  const isComplete = bodies.length > 0 && unreachable.size === 0;
   // The console runs this on a broker's event loop.
   const slices = new Slices('merging topic usage', cluster.options.platform);
   const byName = new Map<string, [WireTopic, ...WireTopic[]]>();
@@ -102,20 +95,16 @@ export async function describeTopicUsage(cluster: Cluster, names: readonly strin
     topics,
     observedMs: isComplete ? Math.floor(minOf(bodies.map(({ observedMs }) => observedMs))) : 0,
     unreachableBrokers: [...unreachable].sort((a, b) => a - b),
-    outdatedBrokers,
-    brokersWithoutDependents: bodies.flatMap(({ brokerId, hasDependents }) => (hasDependents ? [] : [brokerId])),
   };
 }
 
 /** Returns why the brokers cannot tell which topics were unused for this long, with the remedy, or null if they can. */
 export function explainUnobserved(coverage: UsageCoverage, unusedMs: number): string | null {
-  const { observedMs, unreachableBrokers, outdatedBrokers } = coverage;
+  const { observedMs, unreachableBrokers } = coverage;
   if (observedMs >= unusedMs) return null;
   const problem = `cannot tell which topics were unused for ${formatAmount(unusedMs, 'ms')}`;
   if (unreachableBrokers.length > 0)
     return `${problem}, because there is no response from ${brokersNamed(unreachableBrokers)}; start or remove every such broker`;
-  if (outdatedBrokers.length > 0)
-    return `${problem}, because older releases do not record it; upgrade ${brokersNamed(outdatedBrokers)}`;
   return (
     `${problem}, because the brokers have observed only the ${formatAmount(observedMs, 'ms')} since one of them started, ` +
     `came back or was removed; use a shorter time, or retry in ${formatAmount(unusedMs - observedMs, 'ms')}`

@@ -16,7 +16,7 @@ export function* addressFindings({ members, reports }: Pick<HealthSurvey, 'membe
     misdirected.add(nodeId);
     yield wrongAddress(nodeId, `clients cannot reach broker ${nodeId}, because ${responder} responds at ${clientAddress}`);
   }
-  // Older brokers do not say who they are, but only one of them can respond at an address.
+  // Kafka's brokers do not say who they are, but only one of them can respond at an address.
   const unreported = members.brokers.filter(({ nodeId, isFenced }) => !isFenced && !reports.has(nodeId));
   for (const broker of unreported) {
     const first = unreported.find(({ clientAddress }) => clientAddress === broker.clientAddress) ?? broker;

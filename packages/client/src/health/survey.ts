@@ -7,7 +7,6 @@
  * disks itself, because the controller may be unable or not configured to sideline a broker.
  */
 import { maxOf, type Clock, type Timers } from '@jackdaw/base';
-import { jackdawLevels, jackdawVersionFeature } from '@jackdaw/metadata';
 import type { DescribeHealthResponse, DiskStall } from '@jackdaw/protocol';
 import type { DescribedBroker, QuorumDescription } from '../admin/cluster-info.ts';
 import type { SickBroker } from '../admin/sick-brokers.ts';
@@ -20,7 +19,6 @@ export type NodeReport = Omit<DescribeHealthResponse, 'throttleTimeMs' | 'errorC
 export interface NodePosition {
   /** The index of the last metadata entry that the node has applied, or null if it does not say. */
   readonly appliedIndex: number | null;
-  readonly featureLevel: number;
 }
 
 /** `unavailable` means that the user may not send the request, or that the cluster does not support it. */
@@ -43,7 +41,7 @@ export interface SurveySource<Members extends ClusterMembers> {
   positions(nodeIds: readonly number[]): Promise<ReadonlyMap<number, NodePosition>>;
   /** Resolves to null if the node does not respond. */
   probeDisks(nodeId: number): Promise<DiskStall | null>;
-  /** Resolves to null if the node does not respond, or runs Apache Kafka or a release before 0.7.0. */
+  /** Resolves to null if the node does not respond, or makes no report, as Apache Kafka does. */
   report(nodeId: number): Promise<NodeReport | null>;
   quorum(via: readonly number[]): Promise<ControllerResponse<QuorumDescription>>;
   members(via: readonly number[]): Promise<Members>;
@@ -102,15 +100,13 @@ export async function surveyHealth<Members extends ClusterMembers>(
   const reliableNodes = withGoodDisks.length > 0 ? withGoodDisks : current;
   const via = reliableNodes.length > 0 ? reliableNodes : reached;
   const members = await source.members(via);
-  const canSideline = [...positions.values()].some(({ featureLevel }) => featureLevel >= jackdawLevels.since060);
-  const verdicts = quorum !== null && canSideline ? await source.sickBrokers(via) : [];
+  const verdicts = quorum === null ? [] : await source.sickBrokers(via);
 
   // The disk probes, the metadata and the controller each add more detail, so a later entry replaces an earlier one. The key
   // includes the reason, so that a broker that an operator has sidelined is also reported for its hung disk.
   const sick = new Map<string, SickBroker>();
   const add = (one: SickBroker): void => void sick.set(`${one.brokerId} ${one.reason}`, one);
-  const obstacle = canSideline ? null : `${jackdawVersionFeature} is below ${jackdawLevels.since060}`;
-  for (const one of hung) if (one !== null) add({ ...one, obstacle });
+  for (const one of hung) if (one !== null) add({ ...one, obstacle: null });
   for (const { nodeId, sideline } of members.brokers) if (sideline) add({ brokerId: nodeId, isSidelined: true, ...sideline });
   if (typeof verdicts !== 'string') verdicts.forEach(add);
 

@@ -13,7 +13,6 @@ import { describeShareGroup } from '../admin/share-groups.ts';
 import { createTopics } from '../admin/topics.ts';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
-import { jobControlLevel, jobFeatureLevel } from '../share-locks.ts';
 import { sleepUnlessAborted } from '../sleep.ts';
 import { describeOptionConflict } from './option-conflicts.ts';
 import { QueueError } from './queue-error.ts';
@@ -40,9 +39,6 @@ export interface QueueResource extends PlannedResource {
 
 export interface QueueSupport {
   readonly isJackdaw: boolean;
-  readonly hasJobFeatures: boolean;
-  readonly hasJobControl: boolean;
-  readonly hasRevisions: boolean;
   readonly shareLevel: number;
 }
 
@@ -61,7 +57,6 @@ export interface CreateQueueOptions {
 
 /** The `share.version` that adds dead-letter topics (KIP-1191). */
 const deadLetterLevel = 2;
-const revisionLevel = 7;
 const safeReplicationFactor = 3;
 /** A caller can lose the race for each of the four topics, and then see stale metadata for a while. */
 const maxLostRaces = 20;
@@ -95,8 +90,7 @@ function kafkaCodeOf(error: unknown): number | null {
 
 /** Plans the queue and compares it with the cluster. */
 export async function inspectQueue(cluster: Cluster, name: string, options: QueueOptions): Promise<InspectedQueue> {
-  const support = await describeQueueSupport(cluster);
-  const { isJackdaw, shareLevel } = support;
+  const { isJackdaw, shareLevel } = await describeQueueSupport(cluster);
   if (shareLevel < deadLetterLevel) {
     throw new QueueError(
       'UNSUPPORTED',
@@ -104,7 +98,7 @@ export async function inspectQueue(cluster: Cluster, name: string, options: Queu
       { hint: 'see `jackdaw cluster features`; Apache Kafka supports this level from version 4.4' },
     );
   }
-  const plan = planQueue(name, options, { ...support, ...(await defaultLayout(cluster, name, options)) });
+  const plan = planQueue(name, options, { isJackdaw, ...(await defaultLayout(cluster, name, options)) });
   const resources = await Promise.all(
     plan.map((resource) => (resource.type === 'topic' ? inspectTopic : inspectGroup)(cluster, resource)),
   );
@@ -116,9 +110,6 @@ export async function describeQueueSupport(cluster: Cluster): Promise<QueueSuppo
   const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
   return {
     isJackdaw: features.some(({ name }) => name === 'jackdaw.version'),
-    hasJobFeatures: features.some(({ name, level }) => name === 'jackdaw.version' && level >= jobFeatureLevel),
-    hasJobControl: features.some(({ name, level }) => name === 'jackdaw.version' && level >= jobControlLevel),
-    hasRevisions: features.some(({ name, level }) => name === 'jackdaw.version' && level >= revisionLevel),
     shareLevel: features.find(({ name }) => name === 'share.version')?.level ?? 0,
   };
 }

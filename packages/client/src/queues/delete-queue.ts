@@ -1,14 +1,12 @@
 /** Deletes a queue's topics and its group. The group's configs go last, so that a second call can finish after a failure. */
 import { apis, ErrorCode, queueNames, redriveLogOf } from '@jackdaw/protocol';
 import { alterConfigs, describeConfigs } from '../admin/configs.ts';
-import { findTopic } from '../admin/find-topic.ts';
 import { deleteGroups } from '../admin/groups.ts';
 import type { Outcome } from '../admin/outcome.ts';
 import { describeShareGroup } from '../admin/share-groups.ts';
 import { deleteTopics } from '../admin/topics.ts';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
-import { checkPurge, expectUnprotected, protectedQueueError } from './check-purge.ts';
 import { findQueues } from './find-queues.ts';
 import { QueueError, unknownQueue } from './queue-error.ts';
 
@@ -24,9 +22,8 @@ export async function deleteQueue(cluster: Cluster, name: string, { validateOnly
   const configs = described?.entries.filter(({ source }) => source === 'group') ?? [];
   if ((await findQueues(cluster, [name]))[0] !== true) throw unknownQueue(name);
   const group = await describeShareGroup(cluster, groupId);
-  await validateDeletion(cluster, topics, group === null ? [] : [groupId]).catch(async (error: unknown) => {
+  await validateDeletion(cluster, topics, group === null ? [] : [groupId]).catch((error: unknown) => {
     if (!(error instanceof UnsupportedError)) throw error;
-    if (!(await expectUnprotected(cluster, topics))) await expectPurgeable(cluster, topic);
   });
   if (group !== null && group.members.length > 0) {
     throw new QueueError('QUEUE_CONFLICT', `queue "${name}" has ${group.members.length} worker(s); nothing was deleted`, {
@@ -43,7 +40,7 @@ export async function deleteQueue(cluster: Cluster, name: string, { validateOnly
   return topics;
 }
 
-/** Throws UnsupportedError if the broker is of release 0.7.0 or earlier. */
+/** Throws UnsupportedError on Apache Kafka, where a missing ACL can therefore stop the deletion halfway. */
 async function validateDeletion(cluster: Cluster, topicNames: readonly string[], groupIds: readonly string[]): Promise<void> {
   const validate = async () => {
     const response = await cluster.callAny(apis.validateDeletion, { topicNames, groupIds });
@@ -62,17 +59,9 @@ async function validateDeletion(cluster: Cluster, topicNames: readonly string[],
   }
 }
 
-/**
- * Asks an older broker about the topics whose configs the user may not describe. Without the ACLs for a purge, the deletion goes
- * ahead unchecked.
- */
-async function expectPurgeable(cluster: Cluster, topic: string): Promise<void> {
-  const jobs = await findTopic(cluster, topic);
-  if (jobs === null) return;
-  await checkPurge(cluster, jobs, 'wholeQueue').catch((error: unknown) => {
-    if (error instanceof KafkaError ? error.code === ErrorCode.POLICY_VIOLATION : !(error instanceof UnsupportedError))
-      throw error;
-  });
+function protectedQueueError(protectedTopics: readonly string[]): KafkaError {
+  const remedy = `To allow it, first set jackdaw.protected=false on ${protectedTopics.join(', ')}.`;
+  return new KafkaError(ErrorCode.POLICY_VIOLATION, `The queue has a protected topic, so nothing was changed. ${remedy}`);
 }
 
 function expectDeleted(kind: string, outcomes: readonly Outcome[], isPartial: boolean): void {

@@ -15,12 +15,12 @@ import { clampRanges, mergeRanges } from '../redrive/offset-ranges.ts';
 import { PageReader, type PageReaderOptions } from '../redrive/page-reader.ts';
 import type { SendRecord } from '../redrive/redrive.ts';
 import { ShareMembership } from '../share-membership.ts';
-import { checkPurge, expectUnprotected } from './check-purge.ts';
+import { checkPurge } from './check-purge.ts';
 import { DeadJobs } from './dead-jobs.ts';
 import { filterOf, readRanges } from './job-store.ts';
 import type { JobAction, JobPosition, JobQuery, JobScan, JobState, JobStore, JobTopic, QueueJob } from './job-store.ts';
 import { NewestJobs } from './newest-jobs.ts';
-import { needsJobControl, unknownQueue } from './queue-error.ts';
+import { needsJackdaw, unknownQueue } from './queue-error.ts';
 import { QueuedJobs } from './queued-jobs.ts';
 import { ScheduledJobs } from './scheduled-jobs.ts';
 
@@ -171,11 +171,9 @@ export class JobAdmin {
 
   /** Removes the jobs that are waiting, in their backoff or delayed, and on request the repeating and the dead ones. */
   async purge({ repeating = false, dead = false, validateOnly = false } = {}): Promise<PurgedJobs> {
-    const { scheduleTopic, deadLetterTopic } = this.#names;
     const none = { waiting: 0, delayed: 0, repeating: 0, dead: 0 };
     const queued = await this.#openQueued();
     await checkPurge(this.#cluster, queued.topic, dead ? 'deadLetters' : 'scheduledJobs');
-    await expectUnprotected(this.#cluster, dead ? [scheduleTopic, deadLetterTopic] : [scheduleTopic]);
     if (validateOnly) return none;
     // Follow the direction in which jobs move, so that one that comes due meanwhile is removed from the job topic.
     const scheduled = await (await this.#openScheduled())?.purge(repeating);
@@ -290,7 +288,7 @@ export class JobAdmin {
     return await (topic === this.#names.scheduleTopic ? this.#openScheduled() : this.#openDead());
   }
 
-  /** Also checks that the queue exists, that the user may read it, and that the brokers are new enough. */
+  /** Also checks that the queue exists, that the user may read it, and that the cluster is not Apache Kafka. */
   async #openQueued({ findsBlockers = true } = {}): Promise<QueuedJobs> {
     const { topic, groupId } = this.#names;
     const source = await this.#findTopic(topic);
@@ -298,10 +296,8 @@ export class JobAdmin {
     const draft = { groupId, topicId: source.topic.topicId, partitionIndex: 0, fromOffset: 0, maxRanges: 0 };
     const describe = async (): Promise<boolean> => {
       const body = await this.#cluster.callAny(apis.describeShareRecords, draft).catch((error: unknown) => {
-        if (error instanceof UnsupportedError) return null;
-        throw error;
+        throw error instanceof UnsupportedError ? needsJackdaw('managing jobs') : error;
       });
-      if (body === null || body.errorCode === ErrorCode.UNSUPPORTED_VERSION) throw needsJobControl('managing jobs');
       expectSuccess(body.errorCode, body.errorMessage);
       if (!body.isQueue) throw unknownQueue(topic);
       return body.isOrdered;

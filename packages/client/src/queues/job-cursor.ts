@@ -28,17 +28,13 @@ export function encodeCursor(ends: readonly (CursorPartition & { readonly endOff
 export function decodeCursor(cursor: string): (partition: CursorPartition) => number {
   const ends = new Map<string, number>();
   for (const part of cursor.split(',')) {
-    // Release 0.7.0 lists each partition as `ID:PARTITION:OFFSET`.
-    const [, name, decimal] = /^([\w-]+:\d+):(\d{1,15})$/.exec(part) ?? [];
     const [topicId = '', ...offsets] = part.split('.');
-    if (name !== undefined) ends.set(name, Number(decimal));
-    else if (/^[\w-]{22}$/.test(topicId) && offsets.length > 0 && offsets.every((text) => /^[\da-z]{0,10}$/.test(text))) {
-      for (const [partition, text] of offsets.entries()) ends.set(`${topicId}:${partition}`, Number.parseInt(text || '0', 36));
-    } else {
+    if (!/^[\w-]{22}$/.test(topicId) || offsets.length === 0 || !offsets.every((text) => /^[\da-z]{0,10}$/.test(text))) {
       throw new QueueError('USAGE', `"${cursor.slice(0, 100)}" is not a cursor`, {
         hint: 'pass the one that came with the last page',
       });
     }
+    for (const [partition, text] of offsets.entries()) ends.set(`${topicId}:${partition}`, Number.parseInt(text || '0', 36));
   }
   return ({ topicId, partition }) => ends.get(`${topicId}:${partition}`) ?? 0;
 }

@@ -33,16 +33,8 @@ export function unknownQueue(name: string): QueueError {
 }
 
 /** `what` is the subject of the sentence, such as "pausing a queue". */
-export function needsJobFeatures(what: string): QueueError {
-  return new QueueError('UNSUPPORTED', `${what} needs Jackdaw with jackdaw.version 4`, {
-    hint: 'upgrade all brokers to Jackdaw 0.5.0 or later, and then raise the level; see `jackdaw cluster features`',
-  });
-}
-
-export function needsJobControl(what: string): QueueError {
-  return new QueueError('UNSUPPORTED', `${what} needs Jackdaw with jackdaw.version 5`, {
-    hint: 'upgrade all brokers to Jackdaw 0.6.0 or later, and then raise the level; see `jackdaw cluster features`',
-  });
+export function needsJackdaw(what: string): QueueError {
+  return new QueueError('UNSUPPORTED', `${what} needs Jackdaw, but the cluster runs Apache Kafka`);
 }
 
 /** Appends the remedy of a QueueError to its message, for programs, which print only that. Rethrows other errors unchanged. */

@@ -11,7 +11,7 @@ import {
   redriveLogOf,
 } from '@jackdaw/protocol';
 import { redriveLogConfigs } from '../redrive/redrive-log-topic.ts';
-import { needsJobControl, needsJobFeatures, QueueError } from './queue-error.ts';
+import { needsJackdaw, QueueError } from './queue-error.ts';
 
 /** The options of a new queue. Undefined means that the user did not set the option. A retention of -1 is unlimited. */
 export interface QueueOptions {
@@ -53,14 +53,8 @@ export interface Difference extends Setting {
 }
 
 export interface PlanContext {
-  /** False for Apache Kafka, which has neither schedule topics nor a release backoff. */
+  /** False for Apache Kafka, whose queues have only attempts, locks and dead letters. */
   readonly isJackdaw: boolean;
-  /** True from `jackdaw.version` 4, which adds ordered queues and deduplication. */
-  readonly hasJobFeatures: boolean;
-  /** True from `jackdaw.version` 5, which adds rate limits, a single attempt, and ids that last until their jobs finish. */
-  readonly hasJobControl: boolean;
-  /** True from `jackdaw.version` 7, which stores the revision of a declaration. */
-  readonly hasRevisions: boolean;
   readonly defaultPartitions: number;
   readonly defaultReplicationFactor: number;
 }
@@ -147,7 +141,7 @@ export function planQueue(name: string, options: QueueOptions, context: PlanCont
     { role: 'delayed jobs', type: 'topic', name: scheduleTopic, settings: schedule },
     { role: 'jobs', type: 'topic', name: topic, settings: [partitions, ...common, retention, ...idWindow] },
   ];
-  const revision = options.revision !== undefined && context.hasRevisions ? [preferred(queueRevisionKey, options.revision)] : [];
+  const revision = options.revision !== undefined && context.isJackdaw ? [preferred(queueRevisionKey, options.revision)] : [];
   return resources
     .filter(({ role }) => context.isJackdaw || role !== 'delayed jobs')
     .map((resource) => ({ ...resource, settings: [...resource.settings, ...revision] }));
@@ -160,9 +154,9 @@ export function differencesOf(settings: readonly Setting[], actual: ReadonlyMap<
     .filter((setting) => setting.actual !== setting.value);
 }
 
-function idWindowSettings({ idWindowMs, retentionMs = unlimited }: QueueOptions, { hasJobFeatures }: PlanContext): Setting[] {
-  if (!hasJobFeatures) {
-    if ((idWindowMs ?? 0) > 0) throw needsJobFeatures('an id window');
+function idWindowSettings({ idWindowMs, retentionMs = unlimited }: QueueOptions, { isJackdaw }: PlanContext): Setting[] {
+  if (!isJackdaw) {
+    if ((idWindowMs ?? 0) > 0) throw needsJackdaw('an id window');
     return [];
   }
   if (idWindowMs !== undefined) checkIdWindow(idWindowMs, retentionMs);
@@ -179,23 +173,23 @@ export function checkIdWindow(idWindowMs: number, retentionMs: number): void {
   }
 }
 
-function untilFinishedSettings({ isUniqueUntilFinished }: QueueOptions, { hasJobControl }: PlanContext): Setting[] {
-  if (isUniqueUntilFinished === true && !hasJobControl) throw needsJobControl('keeping ids until their jobs finish');
-  return isUniqueUntilFinished === undefined || !hasJobControl ? [] : [required(dedupUntilFinishedKey, isUniqueUntilFinished)];
+function untilFinishedSettings({ isUniqueUntilFinished }: QueueOptions, { isJackdaw }: PlanContext): Setting[] {
+  if (isUniqueUntilFinished === true && !isJackdaw) throw needsJackdaw('keeping ids until their jobs finish');
+  return isUniqueUntilFinished === undefined || !isJackdaw ? [] : [required(dedupUntilFinishedKey, isUniqueUntilFinished)];
 }
 
-function rateLimitSettings({ rateLimit }: QueueOptions, { hasJobControl }: PlanContext): Setting[] {
+function rateLimitSettings({ rateLimit }: QueueOptions, { isJackdaw }: PlanContext): Setting[] {
   if (rateLimit === undefined) return [];
-  if (rateLimit === null) return hasJobControl ? [required(rateLimitKey, 0)] : [];
-  if (!hasJobControl) throw needsJobControl('a rate limit');
+  if (rateLimit === null) return isJackdaw ? [required(rateLimitKey, 0)] : [];
+  if (!isJackdaw) throw needsJackdaw('a rate limit');
   return [required(rateLimitKey, rateLimit.max), required(rateIntervalKey, rateLimit.perMs)];
 }
 
 function groupSettings(deadLetterTopic: string, options: QueueOptions, context: PlanContext): Setting[] {
-  const { isJackdaw, hasJobFeatures, hasJobControl } = context;
+  const { isJackdaw } = context;
   const { isOrdered } = options;
-  if (isOrdered === true && !hasJobFeatures) throw needsJobFeatures('an ordered queue');
-  if (options.attempts === 1 && !hasJobControl) throw needsJobControl('a queue with one attempt');
+  if (isOrdered === true && !isJackdaw) throw needsJackdaw('an ordered queue');
+  if (options.attempts === 1 && !isJackdaw) throw needsJackdaw('a queue with one attempt');
   const ifChosen = (key: string, value: number | undefined): Setting[] => (value === undefined ? [] : [required(key, value)]);
   const isBackoffChosen = options.backoffMs !== undefined || options.maxBackoffMs !== undefined;
   const backoff = [
@@ -212,7 +206,7 @@ function groupSettings(deadLetterTopic: string, options: QueueOptions, context: 
     ...ifChosen('share.record.lock.duration.ms', options.lockMs),
     ...(isJackdaw ? backoff : []),
     ...rateLimitSettings(options, context),
-    ...(isOrdered === undefined || !hasJobFeatures ? [] : [required(orderKey, isOrdered ? 'key' : 'none')]),
+    ...(isOrdered === undefined || !isJackdaw ? [] : [required(orderKey, isOrdered ? 'key' : 'none')]),
   ];
 }
 

@@ -115,7 +115,7 @@ function isClusterError(error: Error): boolean {
 }
 
 async function readFlags(cluster: Cluster, groupId: string, support: QueueSupport): Promise<Record<FlagName, boolean>> {
-  if (!support.hasJobFeatures) return { paused: false, ordered: false };
+  if (!support.isJackdaw) return { paused: false, ordered: false };
   const [described] = await describeConfigs(cluster.probing(), [{ type: 'group', name: groupId }], {
     keys: [pausedKey, orderKey],
   });

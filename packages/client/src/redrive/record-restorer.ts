@@ -7,11 +7,11 @@
  */
 import { apis, queueNames } from '@jackdaw/protocol';
 import { describeConfigs } from '../admin/configs.ts';
+import { isJackdawCluster } from '../admin/features.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
 import { partitionKey, type ProducerRecord } from '../records.ts';
-import { supportsJobControl } from '../share-locks.ts';
 import { headersToRedrive, headerText, isTopicName, redrivenIdHeaders, type DeadLetter } from './dead-letter.ts';
 import { allTopicIdsOf } from './former-topics.ts';
 import type { PageReader, PageRecord } from './page-reader.ts';
@@ -38,7 +38,7 @@ export class RecordRestorer {
   #page: { readonly key: string; readonly from: number; readonly to: number; readonly records: readonly PageRecord[] } | null =
     null;
   readonly #redriveChecks = new Map<string, Promise<boolean>>();
-  #hasJobControl: Promise<boolean> | undefined;
+  #isJackdaw: Promise<boolean> | undefined;
 
   constructor(reader: PageReader) {
     this.#reader = reader;
@@ -78,7 +78,7 @@ export class RecordRestorer {
 
   #supportsMarkers(): Promise<boolean> {
     const { cluster } = this.#reader;
-    return (this.#hasJobControl ??= cluster.retrying(() => supportsJobControl(cluster), { what: 'check the feature level' }));
+    return (this.#isJackdaw ??= cluster.retrying(() => isJackdawCluster(cluster), { what: 'describe the features' }));
   }
 
   /** Whether the topic's leaders store each dead letter once. Other topics get their records without the header for that. */

@@ -39,9 +39,7 @@ export function Attention() {
             </a>
           </li>
         )}
-        {groups === null && (
-          <li class="quiet">Stuck groups are unknown: a coordinator did not respond, or jackdaw.version is below 3.</li>
-        )}
+        {groups === null && <li class="quiet">Stuck groups are unknown: a coordinator did not respond.</li>}
         {shownQueues.map(({ name, waiting }) => (
           <li key={name}>
             <Badge tone="warn">no workers</Badge>

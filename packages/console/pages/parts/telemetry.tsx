@@ -49,11 +49,10 @@ export function Failures({ value }: { value: number | null }) {
 }
 
 export function CoverageNotes({ coverage }: { coverage: ClientCoverage }) {
-  const { unreachableBrokers, outdatedBrokers, omittedConnections } = coverage;
-  const missing = 'Connections and metrics there are not shown.';
+  const { unreachableBrokers, omittedConnections } = coverage;
   const warnings = [
-    unreachableBrokers.length > 0 && `No response from ${brokersText(unreachableBrokers)}. ${missing}`,
-    outdatedBrokers.length > 0 && `Upgrade ${brokersText(outdatedBrokers)} to list clients. ${missing}`,
+    unreachableBrokers.length > 0 &&
+      `No response from ${brokersText(unreachableBrokers)}. Connections and metrics there are not shown.`,
     omittedConnections > 0 && `There are too many clients, so the list omits ${plural(omittedConnections, 'connection')}.`,
   ].filter((warning) => warning !== false);
   return (

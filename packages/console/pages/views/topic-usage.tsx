@@ -151,22 +151,17 @@ function Identity({ kind, name, clientId }: TopicUserRow) {
 }
 
 function Coverage({ usage }: { usage: TopicUsagePage }) {
-  const { observedMs, unreachableBrokers, outdatedBrokers, brokersWithoutDependents: older } = usage;
+  const { observedMs, unreachableBrokers } = usage;
   if (observedMs > 0) {
-    return (
-      <p class="quiet">
-        The brokers have observed this topic for {duration(observedMs)}. Earlier uses may be missing.
-        {older.length > 0 && ` Upgrade ${brokersText(older)} to see all that depends on it.`}
-      </p>
-    );
+    return <p class="quiet">The brokers have observed this topic for {duration(observedMs)}. Earlier uses may be missing.</p>;
   }
-  const causes = [
-    unreachableBrokers.length > 0 && `No response from ${brokersText(unreachableBrokers)}.`,
-    outdatedBrokers.length > 0 && `Upgrade ${brokersText(outdatedBrokers)} to record usage.`,
-  ].filter((cause) => cause !== false);
+  const cause =
+    unreachableBrokers.length > 0
+      ? `No response from ${brokersText(unreachableBrokers)}.`
+      : 'A broker or a partition is offline.';
   return (
     <p class="note warn" role="status">
-      {causes.join(' ') || 'A broker or a partition is offline.'} This topic may have users that are not shown.
+      {cause} This topic may have users that are not shown.
     </p>
   );
 }

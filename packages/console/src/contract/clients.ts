@@ -54,7 +54,6 @@ export interface ClientCoverage {
   /** True if the user may see only its own clients. */
   readonly isOwnOnly: boolean;
   readonly unreachableBrokers: readonly number[];
-  readonly outdatedBrokers: readonly number[];
   readonly omittedConnections: number;
 }
 

@@ -27,12 +27,9 @@ export interface DependentRow {
 
 export interface TopicUsagePage extends Page<TopicUserRow> {
   readonly dependents: readonly DependentRow[];
-  /** Brokers of a release that does not report dependents. */
-  readonly brokersWithoutDependents: readonly number[];
   /** The time for which the brokers would have seen any use of the topic. */
   readonly observedMs: number;
   /** The time for which the topic has certainly not been used. */
   readonly unusedMs: number;
   readonly unreachableBrokers: readonly number[];
-  readonly outdatedBrokers: readonly number[];
 }

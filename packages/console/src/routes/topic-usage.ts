@@ -9,9 +9,7 @@ import type { Call } from '../http/call.ts';
 const lastUseStepMs = 10_000;
 
 export async function usageOf({ withClient, query, scope }: Call, { name }: TopicState): Promise<TopicUsagePage> {
-  const { topics, unreachableBrokers, outdatedBrokers, brokersWithoutDependents } = await withClient((cluster) =>
-    describeTopicUsage(cluster, [name]),
-  );
+  const { topics, unreachableBrokers } = await withClient((cluster) => describeTopicUsage(cluster, [name]));
   const topic = topics.get(name);
   if (topic === undefined) throw unavailable(`no broker reported the usage of topic ${name}; retry`);
   const page = await pageOf({ query, scope }, topic.users, {
@@ -30,9 +28,7 @@ export async function usageOf({ withClient, query, scope }: Call, { name }: Topi
     observedMs: topic.observedMs,
     unusedMs: topic.unusedMs,
     unreachableBrokers,
-    outdatedBrokers,
     dependents: dependentRowsOf(topic),
-    brokersWithoutDependents,
   };
 }
 

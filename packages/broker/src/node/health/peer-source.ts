@@ -1,7 +1,7 @@
 /** The requests of the health survey, as a broker sends them over gRPC. They work at every feature level. */
 import type { NodeId } from '@jackdaw/base';
 import { toQuorumDescription, type ClusterMembers, type NodeReport, type SurveySource } from '@jackdaw/client';
-import { jackdawVersionFeature, type MetadataImage } from '@jackdaw/metadata';
+import { type MetadataImage } from '@jackdaw/metadata';
 import { apis, decodeBody, ErrorCode } from '@jackdaw/protocol';
 import { controllerApis } from '../../core/quorum/controller-apis.ts';
 import { identityOfPing } from '../../core/quorum/ping-node.ts';
@@ -56,9 +56,8 @@ export function peerSource(parts: PeerSourceParts, ownReport: () => NodeReport):
     platform,
     positions: async (nodeIds) => {
       const responded = await Promise.all(nodeIds.map(fetchReport));
-      const featureLevel = core.metadata.image.features.get(jackdawVersionFeature) ?? 0;
       const reached = nodeIds.filter((_id, index) => responded[index]);
-      return new Map(reached.map((id) => [id, { appliedIndex: reports.get(id)?.appliedIndex ?? null, featureLevel }]));
+      return new Map(reached.map((id) => [id, { appliedIndex: reports.get(id)?.appliedIndex ?? null }]));
     },
     probeDisks: async (id) => {
       const stall = id === config.nodeId ? diskProbe.probe() : await ping(id, { wantsDiskProbe: true });

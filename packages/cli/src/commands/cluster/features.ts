@@ -7,8 +7,6 @@ import { CommandError, UsageError } from '../../failure.ts';
 import { flag, repeated } from '../../input/options.ts';
 import { metadataVersionName } from '../../metadata-versions.ts';
 
-const jackdawFeature = 'jackdaw.version';
-
 export const command = defineCommand({
   build: (yargs) =>
     yargs
@@ -80,9 +78,7 @@ function parseLevel(text: string, features: readonly FeatureDescription[]): { na
 }
 
 function meaning({ name, level }: FeatureDescription): string {
-  if (name === 'metadata.version') return `Kafka ${metadataVersionName(level)}`;
-  if (name === jackdawFeature && level === 0) return 'Jackdaw 0.1.0 brokers can join';
-  return '';
+  return name === 'metadata.version' ? `Kafka ${metadataVersionName(level)}` : '';
 }
 
 /** Formats a feature like `kafka-features describe`. */

@@ -171,7 +171,7 @@ async function checkMachine(survey: ClusterSurvey, machine: string): Promise<Ver
   };
 }
 
-/** Asks the brokers that would stop for their estimates. A broker without one, such as that of an older release, passes. */
+/** Asks the brokers that would stop for their estimates. A broker without one, such as Apache Kafka's, passes. */
 async function backlogsOf(survey: ClusterSurvey, mayStop: (id: number) => boolean): Promise<Pick<Verdict, 'backlogs'>> {
   const { cluster, brokers, unreachableBrokers } = survey;
   const asked = brokers.filter(({ nodeId, isFenced }) => mayStop(nodeId) && !isFenced && !unreachableBrokers.includes(nodeId));
@@ -225,7 +225,7 @@ function expectMachines(brokers: readonly DescribedBroker[]): void {
   const unknown = brokers.filter(({ machine, isFenced }) => machine === null && !isFenced).map(({ nodeId }) => nodeId);
   if (unknown.length === 0) return;
   throw new CommandError('UNSUPPORTED', `the machine of ${brokersText(unknown)} is unknown`, {
-    hint: '--machine needs jackdaw.version 3 and DESCRIBE on the cluster; without them, check one broker at a time',
+    hint: '--machine needs a Jackdaw cluster, and DESCRIBE on it; otherwise check one broker at a time',
   });
 }
 

@@ -18,7 +18,7 @@ import { addingReplicasOf, missingReplicas, replicationFactor, type AddingReplic
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 import type { Output } from '../../output/output.ts';
 import type { Column } from '../../output/table.ts';
-import { dependentsText, warnOfUnknownDependents, withUnknownDependents } from '../../topic-users.ts';
+import { dependentsText } from '../../topic-users.ts';
 
 /** With `--unused-for`, a topic has its dependents. */
 type ListedTopic = TopicMetadata & { readonly dependents?: readonly TopicDependent[] };
@@ -138,9 +138,7 @@ async function onlyUnused(
   }
   if (unobserved > 0)
     out.note(`${unobserved} topic(s) are left out, because they were created or offline in the last ${formatDuration(unusedMs)}`);
-  warnOfUnknownDependents(out, report);
-  if (out.format !== 'name' && out.format !== 'kafka')
-    return unused.map((topic) => ({ ...topic, dependents: withUnknownDependents(topic.dependents ?? [], report) }));
+  if (out.format !== 'name' && out.format !== 'kafka') return unused;
   const unneeded = unused.filter(({ dependents = [] }) => dependents.length === 0);
   const needed = unused.length - unneeded.length;
   if (needed > 0)

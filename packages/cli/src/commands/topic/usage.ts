@@ -7,7 +7,7 @@ import { CommandError, exitCodes } from '../../failure.ts';
 import { expectTopic } from '../../find-topic.ts';
 import { formatBytes, formatDuration } from '../../input/quantities.ts';
 import type { Column } from '../../output/table.ts';
-import { coverageWarnings, dependentsText, warnOfUnknownDependents, withUnknownDependents } from '../../topic-users.ts';
+import { coverageWarning, dependentsText } from '../../topic-users.ts';
 
 const columns: readonly Column<TopicUser>[] = [
   { header: 'ROLE', value: (row) => row.role },
@@ -38,12 +38,11 @@ export const command = defineCommand({
       const hint = 'see `jackdaw topic list` and `jackdaw cluster health`';
       throw new CommandError('NOT_OBSERVED', `no broker reported the usage of topic "${name}"`, { hint });
     }
-    const { unreachableBrokers, outdatedBrokers } = report;
     await out.listing({
       rows: topic.users,
       columns,
       name: (row) => row.clientId ?? row.name ?? row.kind,
-      document: { ...topic, dependents: withUnknownDependents(topic.dependents, report), unreachableBrokers, outdatedBrokers },
+      document: { ...topic, unreachableBrokers: report.unreachableBrokers },
       whenEmpty: 'the brokers know of no producer or reader',
     });
     if (out.isHumanReadable) {
@@ -51,10 +50,10 @@ export const command = defineCommand({
       for (const dependent of topic.dependents) out.line(`needed by ${dependentsText([dependent])}`);
       out.note(observationText(topic));
     }
-    warnOfUnknownDependents(out, report);
-    const warnings = coverageWarnings(report);
-    for (const warning of warnings) out.warn(warning);
-    return warnings.length > 0 ? exitCodes.partial : exitCodes.done;
+    const warning = coverageWarning(report);
+    if (warning === null) return exitCodes.done;
+    out.warn(warning);
+    return exitCodes.partial;
   },
 });
 
