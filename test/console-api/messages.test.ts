@@ -69,16 +69,16 @@ test('reading can start at an offset or a timestamp', async () => {
   assert.equal(await api.errorOf('GET', '/topics/orders/messages?cursor=x'), '400 BAD_REQUEST');
 });
 
-test('filters match text or a JSON path, and report the number of scanned records', async () => {
+test('filters match text or an expression, and report the number of scanned records', async () => {
   const text = await api.get<MessagePage>('/topics/orders/messages?from=start&contains=KEY-77');
   assert.deepEqual(text.messages.map(idOf), [77, 770, 771, 772, 773, 774, 775, 776, 777, 778, 779]);
   assert.deepEqual([text.scanned, text.next], [1_000, null]);
   const header = await api.get<MessagePage>('/topics/orders/messages?contains=t500');
   assert.deepEqual(header.messages.map(idOf), [500]);
-  assert.equal((await readAll('from=start&where=order.country=DE&limit=30')).ids.length, 100);
-  const item = await api.get<MessagePage>('/topics/orders/messages?where=order.items.0.id=42');
+  assert.equal((await readAll('from=start&match=json.order.country=="DE"&limit=30')).ids.length, 100);
+  const item = await api.get<MessagePage>('/topics/orders/messages?match=json.order.items[0].id==42');
   assert.deepEqual(item.messages.map(idOf), [21]);
-  assert.equal(await api.errorOf('GET', '/topics/orders/messages?where=country'), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('GET', '/topics/orders/messages?where=order.country=DE'), '400 BAD_REQUEST');
 });
 
 test('large batches are searched concurrently in both directions', async () => {
@@ -99,8 +99,8 @@ test('large batches are searched concurrently in both directions', async () => {
     return [ids, scanned, page.next];
   };
   const [forward, backward, nothing, newest] = await Promise.all([
-    found('from=start&where=id=29999'),
-    found('where=id=7'),
+    found('from=start&match=json.id==29999'),
+    found('match=json.id==7'),
     found('contains=nothing+like+it'),
     found('limit=2'),
   ]);

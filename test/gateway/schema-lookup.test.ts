@@ -144,7 +144,7 @@ test('a GUID header selects the schema and the Protobuf message', async () => {
   await withHeader(proto.guid, [2, 2], base64(10, 1, 120));
   assert.deepEqual(await gatewayValues('guids'), [{ level: 3 }, { b: 'x' }]);
   assert.deepEqual(await consoleValues('guids'), [{ level: 3 }, { b: 'x' }]);
-  assert.deepEqual(await consoleValues('guids', '&where=b%3Dx'), [{ b: 'x' }]);
+  assert.deepEqual(await consoleValues('guids', '&match=json.b==%22x%22'), [{ b: 'x' }]);
 });
 
 test('any message of a .proto file can be produced', async () => {
@@ -268,7 +268,7 @@ test('the console filters on decoded fields, also among records without a schema
   const records = Array.from({ length: 3_000 }, (_, count) => ({ value: { count } }));
   await produce('search', { type: 'JSON', data: { count: 2_999 } });
   await send('POST', '/topics/search', { value_schema_id: id, records }, avroRecords);
-  assert.deepEqual(await consoleValues('search', '&where=count%3D2999'), [{ count: 2_999 }, { count: 2_999 }]);
+  assert.deepEqual(await consoleValues('search', '&match=json.count==2999'), [{ count: 2_999 }, { count: 2_999 }]);
   assert.deepEqual(await consoleValues('search', '&contains=%3A1234'), [{ count: 1_234 }]);
 });
 

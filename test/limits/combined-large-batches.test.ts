@@ -99,7 +99,7 @@ async function useEveryRoute(
   const httpReaders = [
     () => broker.api('mallory').request('GET', '/topics/zstd/partitions/0/records?offset=0'),
     () => broker.api('mallory').request('GET', '/topics/plain/partitions/0/records?offset=0'),
-    () => pages.request('GET', '/api/v1/topics/zstd/messages?where=x=1'),
+    () => pages.request('GET', '/api/v1/topics/zstd/messages?match=json.x==1'),
     () => pages.request('GET', '/api/v1/topics/plain/messages?from=start'),
     () => pages.request('GET', '/api/v1/topics/snappy/download?limit=4'),
   ].map((read) => async () => {

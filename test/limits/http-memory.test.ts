@@ -181,7 +181,7 @@ function decompressionTests(): void {
     await broker.expectBounded(context, async () => {
       const read = await broker.api('mallory').request('GET', '/topics/inflating/partitions/0/records');
       assert.match(read.text, /the record of inflating-0 at offset 0 has more than 2097152 bytes/);
-      for (const query of ['', '?contains=%C3%A4', '?where=a%3D1']) {
+      for (const query of ['', '?contains=%C3%A4', '?match=json.a==1']) {
         assert.equal((await pages.request('GET', `/api/v1/topics/inflating/messages${query}`)).status, 200);
       }
       const { text } = await pages.request('GET', '/api/v1/topics/inflating/download');

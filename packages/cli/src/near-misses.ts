@@ -53,7 +53,7 @@ const verbSynonyms: readonly (readonly string[])[] = [
 /** The verb groups that apply when the noun is given explicitly, as in `broker status`. */
 const verbSynonymsWithNoun: readonly (readonly string[])[] = [...verbSynonyms, ['status', 'health', 'describe', 'info', 'list']];
 
-/** Maps the options of rpk, kcat and older Kafka tools to those of this CLI. */
+/** Maps the options of rpk, kcat and older Kafka tools, and other likely guesses, to those of this CLI. */
 export const optionSynonyms: ReadonlyMap<string, string> = new Map([
   ...['brokers', 'broker-list', 'bootstrap', 'bootstrap-servers'].map((name) => [name, 'bootstrap-server'] as const),
   ...['consumer.config', 'producer.config'].map((name) => [name, 'command-config'] as const),
@@ -62,6 +62,7 @@ export const optionSynonyms: ReadonlyMap<string, string> = new Map([
   ['topic-config', 'config'],
   ['num', 'max-messages'],
   ['whitelist', 'include'],
+  ...['filter', 'where'].map((name) => [name, 'match'] as const),
 ]);
 
 /** The option that takes a file, for commands to which other tools pass the file as the last argument. */

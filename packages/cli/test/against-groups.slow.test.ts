@@ -43,15 +43,12 @@ function consume(group: string, ...more: string[]): ReturnType<typeof jackdaw> {
   return jackdaw(args);
 }
 
-test('with -n and --filter, consume commits up to the last processed record and resumes there', { skip }, async () => {
+test('with -n and --match, consume commits up to the last processed record and resumes there', { skip }, async () => {
   const group = randomUUID();
   assert.match((await consume(group, '-n', '2')).stdout, /^0 \.+\n1 \.+\n$/);
   assert.equal(await committed(group), 2);
-  assert.match((await consume(group, '-n', '2', '--filter', 'parseInt(value) % 10 === 0')).stdout, /^10 \.+\n20 \.+\n$/);
+  assert.match((await consume(group, '-n', '2', '--match', 'value.contains("0 ")')).stdout, /^10 \.+\n20 \.+\n$/);
   assert.equal(await committed(group), 21);
-  const failed = await consume(group, '--filter', 'value.startsWith("25 ") ? nothing : true');
-  assert.match(failed.stderr, /--filter failed at .* offset 25/);
-  assert.equal(await committed(group), 25, 'the record at which the command failed comes again');
 });
 
 test('a group without commits lags by all records, and its partitions are listed', { skip }, async () => {
@@ -156,7 +153,7 @@ test('hints quote the group id for the shell', { skip: skip || process.platform 
 
 test('--share rejects filter, start offset and isolation level options', { skip }, async () => {
   for (const [option, reason] of [
-    ['--filter=true', /the group would lose the records/],
+    ['--match=true', /the group would lose the records/],
     ['--from-beginning', /share.auto.offset.reset=earliest/],
     ['--isolation-level=read_committed', /share.isolation.level/],
   ] as const) {

@@ -43,23 +43,17 @@ test('produce --transactional-id commits all records or none', { skip }, async (
   assert.equal(await committed(), '1\n2\n');
 });
 
-test('consume follows isolation.level, and warns about a misspelled one', { skip }, async () => {
+test('consume follows isolation.level, and rejects a misspelled one', { skip }, async () => {
   const producer = await TransactionalProducer.open(cluster, { transactionalId: randomUUID() });
   producer.begin();
   await producer.send({ topic, value: 'aborted' });
   await producer.abort();
-  for (const [value, level, warns] of [
-    ['READ_COMMITTED', 'read_committed', false],
-    ['', 'read_uncommitted', false],
-    ['read_commited', 'read_committed', true],
-    ['read-uncommited', 'read_uncommitted', true],
-    ['none', 'read_uncommitted', true],
-  ] as const) {
-    const { code, stdout, stderr } = await run(`consume ${topic} --from-beginning --exit -X isolation.level=${value}`);
-    assert.equal(code, 0, stderr);
-    assert.match(stdout, level === 'read_committed' ? /^1\n2\n$/ : /\naborted\n$/, value);
-    assert.match(stderr, warns ? new RegExp(`isolation.level is "${value}", .*; using ${level}`) : /^$/);
-  }
+  const consume = (level: string) => run(`consume ${topic} --from-beginning --exit -X isolation.level=${level}`);
+  assert.equal((await consume('READ_COMMITTED')).stdout, '1\n2\n');
+  assert.match((await consume('')).stdout, /\naborted\n$/);
+  const { code, stdout, stderr } = await consume('read_commited');
+  assert.deepEqual([code, stdout], [2, '']);
+  assert.match(stderr, /isolation.level is "read_commited", but must be read_uncommitted or read_committed/);
   assert.match(
     (await run(`consume ${topic} --share -g g --timeout-ms 1 -X isolation.level=read_committed`)).stderr,
     /--share ignores/,

@@ -14,12 +14,8 @@ export interface CommandRequest {
 }
 
 const [endMarker = '', jackdawBin = ''] = process.argv.slice(2);
-const launcher = createRequire(jackdawBin)('./bundle.js') as {
-  loadCli?(): Promise<typeof Cli>;
-  loadBundle(): { exports: typeof Cli };
-};
-// The compatibility test also runs release 0.6.0, whose launcher has no `loadCli`.
-const cli = launcher.loadCli?.() ?? Promise.resolve(launcher.loadBundle().exports);
+const launcher = createRequire(jackdawBin)('./bundle.js') as { loadCli(): Promise<typeof Cli> };
+const cli = launcher.loadCli();
 
 async function run({ args, env, cwd }: CommandRequest): Promise<void> {
   const { main } = await cli;

@@ -54,10 +54,13 @@ test('an import skips blank lines, and warns once of records that retention will
 
 test('consume warns of a time in seconds and of a mistaken filter, and keeps their meaning', async () => {
   await cluster.createTopic('searched');
-  await cluster.produce('searched', [{ value: '{"a":"b"}' }, { value: '{"a":"=b"}' }]);
-  const { stdout, stderr } = await run('consume searched --exit --offset @4000000000 --where a==b --filter json.c=1');
-  assert.equal(stdout, '{"a":"=b"}\n');
-  assert.match(stderr, /you probably mean a=b,.*\n.*you probably mean json.c == 1\n.*--offset: .* write 4000000000000\n/);
+  await cluster.produce('searched', [{ value: '{"a":"b"}' }, { value: 'json.a==b' }]);
+  const { stdout, stderr } = await run('consume searched --exit --offset @4000000000 --contains json.a==b');
+  assert.equal(stdout, 'json.a==b\n');
+  assert.match(stderr, /for a condition, use --match\n.*--offset: .* write 4000000000000\n/);
+  for (const option of ['--where', '--filter']) {
+    assert.match((await run(`consume searched ${option} a=b`)).stderr, /unknown option .*\n.*did you mean --match\?/);
+  }
   assert.match((await run('consume searched -o start')).stderr, /did you mean --offset start\?/);
 });
 

@@ -62,7 +62,7 @@ export {
 export type { Address, BrokerSocket, ClientPlatform, ConnectOptions } from './platform.ts';
 export type { CompressionName, ProducerOptions, TransactionalProducerOptions } from './producer-options.ts';
 export { bytesData, recordData } from './record-data.ts';
-export { recordSearch, type RecordSearch, type SearchedRecord, type SearchTerms } from './record-search.ts';
+export { recordSearch, type RecordSearch, type SearchedRecord } from './record-search.ts';
 export {
   partitionKey,
   type ConsumedRecord,

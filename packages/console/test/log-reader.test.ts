@@ -22,7 +22,7 @@ const largeBatches = {} as LargeBatches;
 
 function step(contains: string, signal: AbortSignal, owner = 'anna'): Step {
   const wanted = [{ partition: 0, from: 0, to: 9, offset: 0 }];
-  const terms = { contains, where: '' };
+  const terms = { contains };
   return {
     topic: 't',
     wanted,

@@ -16,7 +16,7 @@ function scan(form: ScanRequest['form'], headerKeys: readonly string[], nowMs = 
   const records = headerKeys.map((key) => ({ key: null, value: null, timestamp: 1, headers: [{ key, value: null }] }));
   const bytes = encodeBatch({ codec: codecGzip, baseOffset: 0, records }, codecs);
   const parts = [{ partition: 0, from: 0, to: records.length, offset: 0, bytes, aborted: null }];
-  const request = { topic: 't', parts, terms: { contains: '', where: '' }, isBackward: false, form, limit: 50, maxText: 1e6 };
+  const request = { topic: 't', parts, terms: { contains: '' }, isBackward: false, form, limit: 50, maxText: 1e6 };
   return new Scanner(codecs, undefined, undefined, nowMs).scan(request)[0] ?? assert.fail('no part');
 }
 

@@ -37,7 +37,7 @@ function part(change: Partial<ScanPart> = {}): ScanPart {
 }
 
 function request(change: Partial<ScanRequest> = {}): ScanRequest {
-  const terms = { contains: 'a', where: '' };
+  const terms = { contains: 'a' };
   return { topic: 't', parts: [part()], terms, isBackward: false, form: 'message', limit: 50, maxText: 1e6, ...change };
 }
 

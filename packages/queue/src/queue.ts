@@ -151,16 +151,14 @@ export class Queue<Data = unknown> {
   /**
    * Cancels a delayed job by its `jobId`, or stops a repeating one. Resolves to false if there is none, as for a job that is
    * already waiting, which needs `remove`. Resolves to null if the brokers cannot say.
-   *
-   * Leave out the type parameter. It exists so that code that treats the result as a `Promise<void>` still compiles.
    */
-  async cancel<Result extends boolean | null | void = boolean | null>(
+  async cancel(
     jobId: string,
     options: { readonly signal?: AbortSignal | undefined } = {},
-  ): Promise<Result> {
+  ): Promise<boolean | null> {
     checkOptionNames(options, 'cancel', ['signal']);
     const cancellations = jobsToCancel(jobId);
-    return (await this.#write(options.signal, (signal) => this.#writer.cancel(jobId, cancellations, signal))) as Result;
+    return await this.#write(options.signal, (signal) => this.#writer.cancel(jobId, cancellations, signal));
   }
 
   /** Lists the repeating jobs, up to 10,000 for each partition, in the order of their next occurrences. */

@@ -173,9 +173,6 @@ test('cancel reports whether it has removed a job', async (t) => {
     all.map((_, i) => i % 2 === 0),
   );
   assert.equal((await ids({ limit: 1_000 })).length, 500);
-  // Programs for release 0.5.0 declare this type.
-  const cancel = (): Promise<void> => queue.cancel('j1');
-  await cancel();
 });
 
 test('an update changes only the given settings, and nothing if one of them is invalid', async (t) => {

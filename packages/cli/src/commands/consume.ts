@@ -4,7 +4,18 @@
  *
  * Runs until Ctrl-C, --max-messages, the end of the log (--exit), or --timeout-ms without a record.
  */
-import { listOffsets, listTopics, partitionKey, type Cluster, type ConsumedRecord, type TopicPartition } from '@jackdaw/client';
+import { errorMessageOf } from '@jackdaw/base';
+import {
+  filterWarnings,
+  listOffsets,
+  listTopics,
+  partitionKey,
+  recordSearch,
+  type Cluster,
+  type ConsumedRecord,
+  type RecordSearch,
+  type TopicPartition,
+} from '@jackdaw/client';
 import { defineCommand, type Context } from '../command.ts';
 import { ExpressionFilter } from '../consume/expression-filter.ts';
 import { filterOptions } from '../consume/filter-options.ts';
@@ -16,11 +27,10 @@ import { exitCodes, MissingName, UsageError } from '../failure.ts';
 import { flag, integer, namesFrom, repeated, text } from '../input/options.ts';
 import { watchTopics } from '../input/pin-topics.ts';
 import { parsePairs, parsePattern } from '../input/quantities.ts';
-import { acceptedRecords, warningsOfFilters } from '../input/accepted-records.ts';
 import { parseOffsetRanges } from '../input/offset-ranges.ts';
 import { unescapeValues } from '../input/record-reader.ts';
 import { parseOffsetRange, warningsOfRange } from '../input/start-offset.ts';
-import { nearestName, unknownNames } from '../input/suggest.ts';
+import { unknownNames } from '../input/suggest.ts';
 import {
   formatterProperties,
   formatterSeparators,
@@ -65,18 +75,18 @@ export const command = defineCommand({
     const share = shareChoiceOf({ ...args });
     const names = namesFrom(args.topics, args.topic);
     if (names.length === 0 && args.include === undefined) throw new MissingName('topic');
-    const isolationLevel = args['isolation-level'] ?? configuredIsolationLevel(context);
+    const isolationLevel = args['isolation-level'] ?? configuredIsolationLevel(context.properties);
     if (isolationLevel !== 'read_uncommitted' && isolationLevel !== 'read_committed')
       throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
     if (share !== null && isolationLevel === 'read_committed')
       context.out.warn('--share ignores isolation.level: set the group config share.isolation.level instead');
     const ranges = parseOffsetRanges(args);
-    const filter = acceptedRecords(args);
+    const search = searchFor(args.contains ?? '');
     const expression =
       args.match === undefined ? null : await ExpressionFilter.compile(args.match, (text) => context.out.warn(text));
     const csv = args.format === 'csv' ? await loadCsv(context) : null;
     const range = parseOffsetRange(args.offset ?? (args['from-beginning'] ? 'start' : 'end'));
-    for (const warning of [...warningsOfFilters(args), ...warningsOfRange(range)]) context.out.warn(warning);
+    for (const warning of [...filterWarnings(args, '--match'), ...warningsOfRange(range)]) context.out.warn(warning);
     const cluster = await context.connect({ withCodecs: true });
     const topics = await topicNames(cluster, names, args.include);
     const warn = (message: string): void => context.out.warn(message);
@@ -91,15 +101,18 @@ export const command = defineCommand({
     const decoder = new SchemaDecoder(context, args['schema-registry']);
     const findReplaced = args.exit ? await watchTopics(cluster, topics) : null;
     const stored = await (ranges === null ? open() : openRanges(setup, ranges));
-    const source = args.raw && filter === undefined && expression === null ? stored : decoder.source(stored);
+    const source = args.raw && search === null && expression === null ? stored : decoder.source(stored);
     for (const warning of source.warnings) context.out.warn(warning);
     const plain =
       csv?.write ?? recordWriter(context, { format: args.format, properties: args['formatter-property'] ?? [], decoder });
     const write = context.out.isTerminal ? terminalWriter(plain) : plain;
     const printer = {
       write: args.raw ? plain : (record: ConsumedRecord) => write(decoder.shown(record)),
-      filter: filter && ((records: readonly ConsumedRecord[]) => filter(records.map(decoder.shown))),
-      matches: (record: ConsumedRecord) => expression?.matches(decoder.shown(record)) ?? true,
+      matches: (record: ConsumedRecord) => {
+        if (search === null && expression === null) return true;
+        const shown = decoder.shown(record);
+        return (search?.matches(shown) ?? true) && (expression?.matches(shown) ?? true);
+      },
     };
     const ends = source.ends ?? (args.exit ? await endOffsets(setup, source.partitions) : undefined);
     const limits = {
@@ -171,16 +184,19 @@ function recordWriter(context: Context, { format, properties, decoder }: WriterC
   return kafkaWriter(unescapeValues(given, formatterSeparators));
 }
 
-/**
- * Returns the level that the client property `isolation.level` selects. Scripts written for 0.5.0 may pass any value, so a
- * misspelled one selects the closest level, with a warning.
- */
-function configuredIsolationLevel({ properties, out }: Context): string {
+function searchFor(text: string): RecordSearch | null {
+  try {
+    return recordSearch(text);
+  } catch (error) {
+    throw new UsageError(`--contains: ${errorMessageOf(error)}`);
+  }
+}
+
+function configuredIsolationLevel(properties: ReadonlyMap<string, string>): string {
   const configured = properties.get('isolation.level')?.trim() ?? '';
-  const level = nearestName(configured, ['read_uncommitted', 'read_committed']) ?? 'read_uncommitted';
-  if (configured !== '' && configured.toLowerCase() !== level)
-    out.warn(`isolation.level is ${JSON.stringify(configured)}, but must be read_uncommitted or read_committed; using ${level}`);
-  return level;
+  const level = configured === '' ? 'read_uncommitted' : configured.toLowerCase();
+  if (level === 'read_uncommitted' || level === 'read_committed') return level;
+  throw new UsageError(`isolation.level is ${JSON.stringify(configured)}, but must be read_uncommitted or read_committed`);
 }
 
 /** With `read_committed`, a partition ends at its last stable offset. */

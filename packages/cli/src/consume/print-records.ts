@@ -6,7 +6,6 @@
  */
 import { partitionKey, type ConsumedRecord } from '@jackdaw/client';
 import type { Context } from '../command.ts';
-import type { RecordFilter } from '../input/record-filter.ts';
 import type { RecordWriter } from '../output/record-format.ts';
 import type { RecordSource } from './record-source.ts';
 
@@ -16,8 +15,7 @@ export interface Printing {
   readonly source: RecordSource;
   readonly printer: {
     readonly write: RecordWriter;
-    readonly filter: RecordFilter | undefined;
-    /** Called once for each record within the limits that has passed `filter`. */
+    /** Called once for each record within the limits. */
     readonly matches: (record: ConsumedRecord) => boolean;
   };
   readonly limits: {
@@ -56,13 +54,9 @@ export async function printRecords(context: Context, { source, printer, limits, 
         out.note(whenWaiting);
       }
       if (records.length === 0 && performance.now() - lastRecordMs >= limits.timeoutMs) break;
-      const passesFilter = verdictsOf(records, printer.filter);
-      for (const [i, record] of records.entries()) {
+      for (const record of records) {
         if (count >= limits.maxMessages || end.aborted) return count;
-        const shouldPrint = !isPastLimit(record, limits, finished) && (passesFilter === null || (await passesFilter(i)));
-        // Ctrl-C may have arrived while the filter was running.
-        if (end.aborted) return count;
-        if (shouldPrint && printer.matches(record)) {
+        if (!isPastLimit(record, limits, finished) && printer.matches(record)) {
           out.raw(printer.write(record));
           if (out.isPending) await out.flush(end);
           // Stop if the output is still unwritten or has failed, without waiting for the `end` signal. stdout reports an error
@@ -81,28 +75,6 @@ export async function printRecords(context: Context, { source, printer, limits, 
     await source.close({ handled, isOutputWhole: out.failure === undefined });
   }
 }
-
-/**
- * Returns a function that tells whether the record at an index passes the filter, which is evaluated in chunks. Null if there
- * is no filter.
- */
-function verdictsOf(
-  records: readonly ConsumedRecord[],
-  filter: RecordFilter | undefined,
-): ((index: number) => boolean | Promise<boolean>) | null {
-  if (filter === undefined) return null;
-  let verdicts: readonly boolean[] = [];
-  let first = 0;
-  const evaluateFrom = async (index: number): Promise<boolean> => {
-    first = index;
-    verdicts = await filter(records.slice(index, index + maxFilterChunk));
-    return verdicts[0] === true;
-  };
-  return (index) => verdicts[index - first] ?? evaluateFrom(index);
-}
-
-/** The maximum number of records passed to the filter at once. A slow filter evaluates fewer. */
-const maxFilterChunk = 1_000;
 
 function isPastLimit(record: ConsumedRecord, { ends, until }: Printing['limits'], finished: Set<string>): boolean {
   const key = partitionKey(record.topic, record.partition);

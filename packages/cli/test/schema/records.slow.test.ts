@@ -49,7 +49,7 @@ test('Avro records are produced and consumed as JSON without losing 64-bit preci
   assert.equal(await consumed('orders'), `${line}\n${line}\n`);
   const [, record = ''] = (await consumed('orders', '-f', 'json')).split('\n');
   assert.ok(record.includes(`"key":"k","value":${line},`), record);
-  assert.equal(await consumed('orders', '--where', 'note.string=é', '-n', '1'), `${line}\n`);
+  assert.equal(await consumed('orders', '--contains', '"string":"é"', '-n', '1'), `${line}\n`);
   const raw = await run(['consume', 'orders', '--from-beginning', '--exit', '-n', '1', '--schema-registry', 'off']);
   assert.ok(raw.stdout.startsWith('\0\0\0\0'), 'off: the bytes themselves');
 });

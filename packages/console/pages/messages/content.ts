@@ -62,13 +62,12 @@ export interface ConsumeOptions {
 
 /** Builds the `jackdaw consume` arguments that print the same messages. */
 export function consumeArguments({ topic, query, messages }: ConsumeOptions): string {
-  const { partition, contains = '', where = '', match = '', isolation } = query;
+  const { partition, contains = '', match = '', isolation } = query;
   const args = ['consume', ...(topic.startsWith('-') ? [`--topic=${topic}`] : [topic])];
   if (messages !== null) args.push(`--range=${rangesOf(messages)}`);
   else if (partition !== undefined) args.push(`--partition=${partition}`);
   // The `--flag=value` form allows a value that starts with a hyphen.
   if (contains !== '') args.push(`--contains=${contains}`);
-  if (where !== '') args.push(`--where=${where}`);
   if (match !== '') args.push(`--match=${match}`);
   if (isolation === 'read_committed') args.push('--isolation-level=read_committed');
   return args.map(quoted).join(' ');

@@ -1,5 +1,4 @@
-// Shows warnings about a search filter that is valid but probably not what the user meant, such as `country==DE` for
-// `country=DE`.
+// Shows warnings about a search filter that is valid but probably not what the user meant, such as a time in seconds.
 import type { FilterWarnings, MessageQuery } from '../../src/contract.ts';
 import { visibleLine } from '../format.ts';
 import { useApi } from '../state/query.ts';

@@ -64,8 +64,8 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
   };
 }
 
-export function hasFilter({ contains = '', where = '', match = '' }: MessageQuery): boolean {
-  return contains !== '' || where !== '' || match !== '';
+export function hasFilter({ contains = '', match = '' }: MessageQuery): boolean {
+  return contains !== '' || match !== '';
 }
 
 export function sumOfUnevaluated(a: Unevaluated | undefined, b: Unevaluated | undefined): Unevaluated | undefined {

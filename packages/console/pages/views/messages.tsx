@@ -29,6 +29,7 @@ export function Messages({ topic, partitions, mayWrite }: MessagesProps) {
   return (
     <>
       <Toolbar partitions={partitions} isLive={isLive} query={query} />
+      {address.has('where') && <p class="note warn">This link's JSON field filter is not applied. Use an expression.</p>}
       <FilterWarningsNote topic={topic} query={query} />
       {isLive ? <LiveMessages topic={topic} query={query} /> : <FoundMessages topic={topic} query={query} mayWrite={mayWrite} />}
     </>
@@ -38,13 +39,11 @@ export function Messages({ topic, partitions, mayWrite }: MessagesProps) {
 function queryOf(address: ReadonlyMap<string, string>): MessageQuery {
   const partition = address.get('partition');
   const contains = address.get('contains');
-  const where = address.get('where');
   const match = address.get('match');
   const from = address.get('from');
   return {
     ...(partition === undefined ? {} : { partition: Number(partition) }),
     ...(contains === undefined ? {} : { contains }),
-    ...(where === undefined ? {} : { where }),
     ...(match === undefined ? {} : { match }),
     ...(from === undefined ? {} : { from }),
     ...(address.get('committed') === '1' ? { isolation: 'read_committed' as const } : {}),
@@ -126,7 +125,6 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
         onText={(partition) => changeQuery({ partition })}
       />
       <DebouncedField label="Contains" name="contains" placeholder="text in key, value, headers" value={query.contains} />
-      <DebouncedField label="JSON field" name="where" placeholder="order.country=DE" value={query.where} />
       <label class="check" title="Hides records of open and aborted transactions">
         <input
           type="checkbox"

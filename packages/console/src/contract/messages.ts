@@ -13,8 +13,6 @@ export interface MessageQuery {
   readonly limit?: number;
   /** Matches messages whose key, value or headers contain this text, ignoring case. */
   readonly contains?: string;
-  /** Matches messages whose JSON value has the given value at a path, such as `order.country=DE`. */
-  readonly where?: string;
   /** Matches messages for which this expression is true, such as `json.amount > 100 && key != "test"`. */
   readonly match?: string;
   /** The `next` value of the previous page. */

@@ -25,10 +25,13 @@ export function recordQueryOf(query: URLSearchParams): RecordQuery {
   if (isolation !== 'read_uncommitted' && isolation !== 'read_committed') {
     throw badRequest(`invalid isolation=${isolation.slice(0, 40)}; use read_uncommitted or read_committed`);
   }
+  // Ignoring this parameter would return, download or resend every record.
+  if ((query.get('where') ?? '') !== '')
+    throw badRequest('there is no parameter where; use match, as in json.order.country == "DE"');
   const match = query.get('match') ?? '';
-  const terms = { contains: query.get('contains') ?? '', where: query.get('where') ?? '', ...(match !== '' && { match }) };
-  // Called only to validate the search terms. It throws if they are invalid.
-  recordSearch(terms);
+  const terms = { contains: query.get('contains') ?? '', ...(match !== '' && { match }) };
+  // Called only to validate the text. It throws if that is too long.
+  recordSearch(terms.contains);
   const isAll = (query.get('partition') ?? '') === '';
   return {
     partition: isAll ? null : wholeIn(query, 'partition', { min: 0, max: maxPartition, fallback: 0 }),

@@ -58,7 +58,7 @@ interface PartitionScan {
 export async function readPage(cluster: Cluster, logs: LogReader, request: PageRequest): Promise<JsonPage> {
   const { positions, limit, clock } = request;
   const { isBackward, stretches } = positions;
-  const isFiltered = request.terms.contains !== '' || request.terms.where !== '' || request.terms.match !== undefined;
+  const isFiltered = request.terms.contains !== '' || request.terms.match !== undefined;
   const first = Math.ceil((2 * limit) / Math.max(1, stretches.length)) + 5;
   const scans = stretches.map((rest): PartitionScan => ({
     rest,

@@ -50,7 +50,7 @@ export class Scanner {
 
   /** Throws ExpressionError, CorruptRecordError or a codec's error. */
   scan(request: ScanRequest): ScannedPart[] {
-    const search = recordSearch(request.terms);
+    const search = recordSearch(request.terms.contains);
     const room = { text: request.maxText, inflatedBytes: maxDecompressedPerScan };
     const expression = request.terms.match === undefined ? null : this.#compile(request.terms.match);
     const isDecoding = search !== null || expression !== null || request.form === 'csv';

@@ -14,7 +14,7 @@ import { Resend } from '../messages/resend.ts';
 import { checkedQueryOf, expectAuthorized, schemaLookupOf } from './messages.ts';
 import { topicOf } from './topics.ts';
 
-const parameters = ['dryRun', 'partition', 'from', 'contains', 'where', 'match', 'isolation'];
+const parameters = ['dryRun', 'partition', 'from', 'contains', 'match', 'isolation'];
 const wholeNumbers = { min: 0, max: Number.MAX_SAFE_INTEGER };
 
 export const resendRoutes: readonly Route[] = [
@@ -31,7 +31,7 @@ export const resendRoutes: readonly Route[] = [
 async function resend(call: Call): Promise<ResendResult> {
   const { body, host, logs, producers, scope, withClient } = call;
   // Reject an empty filter. Ignoring it would resend every record, which the client probably did not intend.
-  const empty = ['contains', 'where', 'match'].find((name) => call.query.get(name) === '');
+  const empty = ['contains', 'match'].find((name) => call.query.get(name) === '');
   if (empty !== undefined) throw badRequest(`${empty} is empty; to send all records, leave it out`);
   const fields = fieldsOf(body);
   const source = topicOf(call, call.name);

@@ -18,7 +18,7 @@ function request(contains: string, bytes: Uint8Array = batch): ScanRequest {
   return {
     topic: 't',
     parts: [part],
-    terms: { contains, where: '' },
+    terms: { contains },
     isBackward: false,
     form: 'message',
     limit: 10,

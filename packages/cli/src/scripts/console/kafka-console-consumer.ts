@@ -81,7 +81,7 @@ export const script: KafkaScript = {
         if (await waitForCluster(context, cluster, limits.timeoutMs)) {
           const source = await openSource(cluster);
           for (const warning of source.warnings) out.warn(warning);
-          const printer = { write, filter: undefined, matches: () => true };
+          const printer = { write, matches: () => true };
           await printRecords(context, { source, printer, limits, whenWaiting: 'waiting for records; press Ctrl-C to stop' });
         }
         if (count < limits.maxMessages && !signal.aborted && out.failure === undefined)
