@@ -1,4 +1,4 @@
-/** The results of the last release that were wrong, and are meant to differ. Each one also belongs in CHANGELOG.md. */
+/** The results of the last release that were wrong or have been removed on purpose. Each one also belongs in CHANGELOG.md. */
 
 export interface Correction {
   readonly step: RegExp;
@@ -7,4 +7,22 @@ export interface Correction {
   readonly reason: string;
 }
 
-export const corrections: readonly Correction[] = [];
+export const corrections: readonly Correction[] = [
+  { step: /consume --help$/, value: /^--(where|filter)$/, reason: '--match replaces them' },
+  { step: /mirror create --help$/, value: /^--force$/, reason: 'it had no effect' },
+  {
+    step: /topic usage|\/api\/v1\/(clients|topics\/orders\/usage)/,
+    value: /^\.(outdatedBrokers|brokersWithoutDependents): list$/,
+    reason: 'these lists are always empty from jackdaw.version 7',
+  },
+  {
+    step: /broker config get 1 --all/,
+    value: /^jackdaw\.(balance\.(drain|fill)|console\.dev\.options|instance|(rack|volume)\.warning)$/,
+    reason: "only Jackdaw's programs set these keys, so they are listed only if they are set",
+  },
+  {
+    step: /broker config get 1 --all/,
+    value: /^jackdaw\.(console\.max\.sessions|http\.stream\.max\.partitions)$/,
+    reason: 'these limits are fixed',
+  },
+];

@@ -152,10 +152,7 @@ export class Queue<Data = unknown> {
    * Cancels a delayed job by its `jobId`, or stops a repeating one. Resolves to false if there is none, as for a job that is
    * already waiting, which needs `remove`. Resolves to null if the brokers cannot say.
    */
-  async cancel(
-    jobId: string,
-    options: { readonly signal?: AbortSignal | undefined } = {},
-  ): Promise<boolean | null> {
+  async cancel(jobId: string, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<boolean | null> {
     checkOptionNames(options, 'cancel', ['signal']);
     const cancellations = jobsToCancel(jobId);
     return await this.#write(options.signal, (signal) => this.#writer.cancel(jobId, cancellations, signal));
