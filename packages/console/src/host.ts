@@ -93,8 +93,6 @@ export interface SessionState {
 
 /** The sessions that began on other brokers. */
 export interface PeerSessions {
-  /** Whether the cluster's feature level allows queries. */
-  isSupported(): boolean;
   /** Returns null if the session has ended or the broker is unreachable. */
   query(brokerId: number, secret: string, action: SessionAction): Promise<SessionState | null>;
 }

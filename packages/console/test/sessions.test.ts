@@ -1,11 +1,9 @@
 /** Tests when sessions end. An expired session aborts its signal, and thus its streams, without a further request. */
 import assert from 'node:assert/strict';
-import { ServerResponse, type IncomingMessage } from 'node:http';
 import { test, type TestContext } from 'node:test';
 import { Limits, Prng, type Timers } from '@jackdaw/base';
 import type { ConsoleHost, IdentityProvider, TokenGrant } from '../src/host.ts';
 import { SessionStore } from '../src/http/session-store.ts';
-import { Sessions } from '../src/http/sessions.ts';
 
 const minuteMs = 60_000;
 const principal = { type: 'User', name: 'alice', isTokenAuthenticated: false };
@@ -115,17 +113,4 @@ test("an open stream refreshes its session's token, but does not keep the sessio
     context.mock.timers.tick(minuteMs);
   }
   assert.equal(await check(), null);
-});
-
-test('each broker has its own cookie until the feature level is raised, and that cookie stays valid', async (context) => {
-  let isSupported = false;
-  const peerSessions = { isSupported: () => isSupported, query: () => assert.fail('the session is local') };
-  const sessions = new Sessions({ ...newHost(context), peerSessions });
-  const request = { headers: {}, socket: {} } as IncomingMessage;
-  const exchange = { request, response: new ServerResponse(request) };
-  sessions.begin(exchange, { principal, address: '127.0.0.1' }, null);
-  request.headers.cookie = String(exchange.response.getHeader('set-cookie'));
-  assert.match(request.headers.cookie, /^jackdaw-\w{8}-1=/);
-  isSupported = true;
-  assert.equal((await sessions.userOfSession(exchange))?.principal, principal);
 });

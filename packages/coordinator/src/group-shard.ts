@@ -111,9 +111,7 @@ export class GroupShard implements GroupShardApi {
     const tables = { groups, offsets, transactions };
     this.#state = {
       config,
-      addedPartitions: rest.addedPartitions ?? (() => 'untracked'),
-      supportsLiveResets: rest.supportsLiveResets ?? (() => false),
-      supportsSkippedRanges: rest.supportsSkippedRanges ?? (() => false),
+      addedPartitions: rest.addedPartitions ?? (() => 'from-reset'),
       liveResets: new Map(),
       limits: rest.limits ?? new Limits({ clock: new ManualClock(0) }),
       consumerConfigOf: consumerConfigOf ?? (() => defaultConsumerGroupConfig),
@@ -549,8 +547,8 @@ export class GroupShard implements GroupShardApi {
   }
 
   #maybeBackfill(): void {
-    const { deadlines, addedPartitions } = this.#state;
-    if (deadlines.nowMs < this.#nextBackfillMs || this.#tasks.isRunning('backfill') || addedPartitions() === 'untracked') return;
+    const { deadlines } = this.#state;
+    if (deadlines.nowMs < this.#nextBackfillMs || this.#tasks.isRunning('backfill')) return;
     this.#nextBackfillMs = Infinity;
     const retryLater = (): void => void (this.#nextBackfillMs = deadlines.nowMs + backfillRetryMs);
     this.#tasks.start('backfill', backfillPartitionCounts(this.#state, retryLater));

@@ -30,8 +30,6 @@ import type {
 export interface ShardState {
   readonly config: GroupConfig;
   readonly addedPartitions: () => AddedPartitionsMode;
-  readonly supportsLiveResets: () => boolean;
-  readonly supportsSkippedRanges: () => boolean;
   readonly limits: Limits;
   readonly consumerConfigOf: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf: (groupId: string) => ShareGroupConfig;

@@ -320,18 +320,14 @@ export type GroupEvent =
 
 /**
  * Where a group starts in a partition that was added after its first commit for the topic. With `from-reset`, the consumer's
- * `auto.offset.reset` decides, as in Kafka. So it does with `untracked`, where offsets are also stored without partition counts.
+ * `auto.offset.reset` decides, as in Kafka.
  */
-export type AddedPartitionsMode = 'from-start' | 'from-reset' | 'untracked';
+export type AddedPartitionsMode = 'from-start' | 'from-reset';
 
 export interface GroupShardOptions {
   readonly config: GroupConfig;
-  /** Returns the current mode. The default is `untracked`. */
+  /** Returns the current mode. The default is `from-reset`. */
   readonly addedPartitions?: (() => AddedPartitionsMode) | undefined;
-  /** Whether every broker that may become the coordinator honors the records of live resets. The default is false. */
-  readonly supportsLiveResets?: (() => boolean) | undefined;
-  /** Whether a live reset may store the offset from which it has skipped. The default is false. */
-  readonly supportsSkippedRanges?: (() => boolean) | undefined;
   /** Returns a group's current config. If omitted, Kafka's defaults apply. */
   readonly consumerConfigOf?: (groupId: string) => ConsumerGroupConfig;
   readonly shareConfigOf?: (groupId: string) => ShareGroupConfig;

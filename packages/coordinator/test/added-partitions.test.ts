@@ -116,17 +116,16 @@ test("Kafka's behavior can be switched on and off", () => {
 });
 
 test('a group that has been idle since an upgrade is covered, and expires on time', () => {
-  const world = worldAfter('commit - t-0=5; advance 40000', 'untracked');
-  assert.equal(world.log.length, 1);
-  world.addedPartitions = 'from-start';
+  const world = worldAfter('commit - t-0=5; advance 40000');
+  world.rewriteOffsets({ initialPartitionCount: 0 });
   assert.equal(fetched(run(world, 'advance 1000; topics t:4; move')), '5 -1 0 0 -1');
   assert.equal(fetched(run(world, 'advance 21000')), '-1 -1 -1 -1 -1');
 });
 
 test('the backfill does not supersede an offset in an open transaction', () => {
-  const world = worldAfter('commit - t-0=5', 'untracked');
+  const world = worldAfter('commit - t-0=5');
+  world.rewriteOffsets({ initialPartitionCount: 0 });
   const end = commitInTransaction(world, 9);
-  world.addedPartitions = 'from-start';
   run(world, 'advance 1000');
   end();
   assert.equal(fetched(run(world, 'advance 11000; topics t:4')), '9 -1 0 0 -1');

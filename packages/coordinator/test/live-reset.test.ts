@@ -186,12 +186,8 @@ for (const [kind, commit] of Object.entries(commitsOfBothKinds)) {
     assert.equal(offsetAfter(world, 'c', 51), 51);
   });
 
-  test(`the owner's ${kind} commit below the skipped offsets is stored at once, from jackdaw.version 7`, () => {
+  test(`the owner's ${kind} commit below the skipped offsets is stored at once`, () => {
     assert.equal(offsetAfter(worldAfter(`${skipped}; move`), 'b', 49), 49);
-    const world = worldAfter(classic);
-    world.supportsSkippedRanges = false;
-    run(world, `live-reset orders-0=500; ${takenOver}`);
-    assert.equal(offsetAfter(world, 'b', 49), 500);
   });
 
   test(`after progress, the owner's ${kind} commit may go back, and other members still cannot commit`, () => {
@@ -219,10 +215,9 @@ for (const [kind, commit] of Object.entries(commitsOfBothKinds)) {
 
   test(`a fence that 0.7.0 has stored stops an old ${kind} commit`, () => {
     // That release stores the reset's offset as `skippedTo`, and has no `skippedFrom`.
-    const world = worldAfter(classic);
-    world.supportsSkippedRanges = false;
-    run(world, `live-reset orders-0=500; ${takenOver}; move`);
-    world.supportsSkippedRanges = true;
+    const world = worldAfter(skipped);
+    world.rewriteOffsets({ skippedFrom: 0 });
+    assert.equal(offsetAfter(world, 'b', 49), 500);
     assert.equal(offsetAfter(world, 'b', 51), 500);
     assert.equal(offsetAfter(world, 'b', 501), 501);
   });
@@ -368,9 +363,3 @@ for (const [name, member] of [
     assert.match(run(worldAfter(`join ${member}; join ${member}`), 'live-reset orders-0=5'), /^reset: must-stop/);
   });
 }
-
-test('below the feature level, there is no live reset', () => {
-  const world = worldAfter(classic);
-  world.supportsLiveResets = false;
-  assert.equal(run(world, 'live-reset orders-0=5'), 'reset: UNSUPPORTED_VERSION');
-});

@@ -71,10 +71,6 @@ export interface GatewayHost extends ClientsHost {
   cluster(): ClusterState;
   /** Returns −1 if the quorum has no leader or its leader is a controller-only node. */
   controllerId(): number;
-  /** Whether the cluster has `jackdaw.version` 4, which the queue routes need. */
-  supportsJobFeatures(): boolean;
-  /** Whether the cluster has `jackdaw.version` 5, which postponing a job needs. */
-  supportsJobControl(): boolean;
   isInternalTopic(name: string): boolean;
   /** The listener whose address is reported for each broker. If null, the first listener is used. */
   readonly shownListener: string | null;

@@ -28,7 +28,6 @@ export {
   tierCapability,
   isBelowMinLevel,
   jackdawLevel,
-  jackdawLevels,
   jackdawVersionFeature,
   kraftVersionFeature,
   metadataVersionFeature,
@@ -38,18 +37,7 @@ export {
   shareVersionFeature,
   streamsVersionFeature,
   supportedFeatures,
-  supportsStreamsGroups,
-  supportsMachines,
-  supportsGroupAcls,
-  supportsHandover,
-  supportsLiveResets,
-  supportsSkippedRanges,
-  supportsSidelining,
-  supportsJobControl,
-  supportsJobFeatures,
-  supportsJobOutcomes,
-  supportsLargeJournal,
-  supportsTopicConfig,
+  supportsRecopy,
   transactionVersionFeature,
 } from './features.ts';
 export { failedUpdateFeatures, invalidUpdate } from './controller/update-features.ts';
@@ -170,13 +158,7 @@ export {
 } from './coordinator-topics.ts';
 export { hasImportedUser } from './controller/import-users.ts';
 export { failedAlterMirrorTopics } from './controller/alter-mirror-topics.ts';
-export {
-  describedOverrides,
-  hasMirrorRecords,
-  mirrorStateKey,
-  mirrorTopicConfigs,
-  mirrorTopicKeys,
-} from './mirrors/mirror-configs.ts';
+export { describedOverrides, mirrorStateKey, mirrorTopicConfigs, mirrorTopicKeys } from './mirrors/mirror-configs.ts';
 export { diffMirrorImages, type MirrorTopic } from './mirrors/mirror-image.ts';
 export { checkMirrorTopicConfigs } from './mirrors/mirror-transitions.ts';
 export { haveReassignmentsPriority } from './controller/balance-settings.ts';

@@ -26,7 +26,7 @@ export interface PartitionRegistration {
   readonly isr: readonly NodeId[];
   readonly removingReplicas: readonly NodeId[];
   readonly addingReplicas: readonly NodeId[];
-  /** The replicas to restore, in order, if the reassignment is canceled. Empty if there is none, or below `jackdaw.version` 2. */
+  /** The replicas to restore, in order, if the reassignment is canceled. Empty if there is none, or if 0.2.0 started it. */
   readonly originalReplicas: readonly NodeId[];
   /** The replicas outside the ISR that may lead if the ISR is empty (KIP-966). */
   readonly elr: readonly NodeId[];

@@ -12,7 +12,7 @@ import {
 import type { QueueKind } from '@jackdaw/protocol';
 import { maxConfigValueLength } from './config/parse-value.ts';
 import { isTrue } from './config/validate-tier.ts';
-import { shareVersionFeature, supportsTopicConfig } from './features.ts';
+import { shareVersionFeature } from './features.ts';
 import type { MetadataImage } from './image.ts';
 import type { MirrorTopic } from './mirrors/mirror-image.ts';
 import { configResourceTypes, type ConfigRecord, type MetadataRecord } from './records.ts';
@@ -53,7 +53,6 @@ export function hasQueueConfigs(image: MetadataImage, topic: string): boolean {
  * the image must already include, or all queues if that is null.
  */
 export function missingQueueMarks(image: MetadataImage, changes: readonly MetadataRecord[] | null): ConfigRecord[] {
-  if (!supportsTopicConfig(image, queueRoleKey)) return [];
   const checksAll = changes === null || changes.some(({ type }) => type === 'featureLevel');
   const queues = new Set(checksAll ? image.topicIdsByName.keys() : changes.flatMap((record) => queuesAffectedBy(image, record)));
   return [...queues].flatMap((queue) => {
@@ -76,7 +75,6 @@ export function promotedFromRecords(
   image: MetadataImage,
   { name, sourceTopicId, copiedEndOffsets }: MirrorTopic,
 ): ConfigRecord[] {
-  if (!supportsTopicConfig(image, promotedFromKey)) return [];
   const overrides = image.overridesOf(topicType, name);
   const hasDeadLetters =
     isTrue(overrides.get('errors.deadletterqueue.group.enable')) || image.topicIdsByName.has(redriveLogOf(name));

@@ -49,16 +49,16 @@ export type LeaderRecoveryState = 0 | 1;
 export const leaderRecovered: LeaderRecoveryState = 0;
 export const leaderRecovering: LeaderRecoveryState = 1;
 
-/** The ConfigResource type codes. `mirror` is Jackdaw-specific and requires `jackdaw.version` 2. */
+/** The ConfigResource type codes. `mirror` is Jackdaw-specific. */
 export const configResourceTypes = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16, group: 32, mirror: 64 } as const;
 
 /** Kafka has no record type for the cluster id, so it is stored as this cluster-wide config. */
 export const clusterIdConfig = 'cluster.id';
-/** The cluster-wide config that stores the next node id to allocate. Requires `jackdaw.version` 1. */
+/** The cluster-wide config that stores the next node id to allocate. */
 export const nextNodeIdConfig = 'jackdaw.next.node.id';
-/** The cluster-wide config that stores the cutoff for bootstrap users (`access/first-users.ts`). Requires `jackdaw.version` 2. */
+/** The cluster-wide config that stores the cutoff for bootstrap users (`access/first-users.ts`). */
 export const firstUsersEndConfig = 'jackdaw.first.users.end';
-/** The cluster-wide config that stores the name of a restored cluster's folder in the store. Requires `jackdaw.version` 4. */
+/** The cluster-wide config that stores the name of a restored cluster's folder in the store. */
 export const tierFolderConfig = 'jackdaw.tier.folder';
 
 /** Maps each record type to its schema. The record types below are derived from it. */
@@ -78,7 +78,6 @@ export const recordTables = {
   brokerRegistrationChange: brokerRegistrationChangeRecord,
   noOp: noOpRecord,
   clearElr: clearElrRecord,
-  // Security records require `jackdaw.version` 1, because a 0.1.0 broker stops when it reads one (F15).
   accessControlEntry: accessControlEntryRecord,
   removeAccessControlEntry: removeAccessControlEntryRecord,
   userScramCredential: userScramCredentialRecord,
@@ -86,15 +85,12 @@ export const recordTables = {
   delegationToken: delegationTokenRecord,
   removeDelegationToken: removeDelegationTokenRecord,
   clientQuota: clientQuotaRecord,
-  // Mirror records require `jackdaw.version` 3.
   mirror: mirrorRecord,
   removeMirror: removeMirrorRecord,
   mirrorTopic: mirrorTopicRecord,
-  // Tiered storage and backup records also require `jackdaw.version` 3.
   tier: tierRecord,
   tierStore: tierStoreRecord,
   backup: backupRecord,
-  // Requires `jackdaw.version` 5.
   sideline: sidelineRecord,
 } as const;
 

@@ -5,7 +5,7 @@
  * any value that the lost changes can have used, and no leader or ISR is trusted.
  */
 import { maxOf, type LeaderEpoch, type NodeId } from '@jackdaw/base';
-import { jackdawLevel, jackdawLevels, jackdawVersionFeature, kraftVersionFeature } from './features.ts';
+import { kraftVersionFeature } from './features.ts';
 import { recordsOf } from './image-records.ts';
 import { MetadataImage } from './image.ts';
 import { configResourceTypes, nextNodeIdConfig, noLeader, type MetadataRecord, type PartitionRecord } from './records.ts';
@@ -78,13 +78,7 @@ function raisedCounters(image: MetadataImage, { survivorId, voterIds, minProduce
   const nextNodeId = maxOf([...image.brokers.keys(), ...voterIds, survivorId], image.nextNodeId) + skippedNodeIds;
   const clusterWide = { resourceType: configResourceTypes.broker, resourceName: '' };
   return [
-    // Raise the feature levels so that the voter set is stored in the metadata log. The new voter set would contradict a
-    // statically configured one.
-    {
-      type: 'featureLevel',
-      name: jackdawVersionFeature,
-      featureLevel: Math.max(jackdawLevel(image), jackdawLevels.elasticAndSecure),
-    },
+    // Store the voter set in the metadata log, because the new one would contradict a statically configured one.
     { type: 'featureLevel', name: kraftVersionFeature, featureLevel: Math.max(image.features.get(kraftVersionFeature) ?? 0, 1) },
     { type: 'producerIds', brokerId: -1, brokerEpoch: -1, nextProducerId },
     { type: 'config', ...clusterWide, name: nextNodeIdConfig, value: String(nextNodeId) },

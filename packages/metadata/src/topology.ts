@@ -14,7 +14,7 @@
 import type { NodeId } from '@jackdaw/base';
 
 export interface MachineInstance {
-  /** Null if the broker has not registered its machine, as below `jackdaw.version` 3. It then counts as a machine by itself. */
+  /** Null if the broker has not registered its machine, as in a registration by 0.3.0. It then counts as a machine by itself. */
   readonly machine: string | null;
   /** The broker's number on its machine, from 1. Brokers with the same number are ordered by id. */
   readonly instance: number;

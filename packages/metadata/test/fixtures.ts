@@ -8,6 +8,7 @@ import {
   ApiKey,
   type AlterPartitionRequest,
   type BrokerHeartbeatRequest,
+  type BrokerHeartbeatResponse,
   type BrokerRegistrationRequest,
   type CreateTopicsRequest,
 } from '@jackdaw/protocol';
@@ -66,8 +67,6 @@ export function heartbeatBody(
     metadataStallMs: 0,
     fullLogDir: '',
     isLowOnSpace: false,
-    machine: null,
-    instance: 1,
     ...fields,
   };
 }
@@ -165,6 +164,24 @@ export class TestController {
 
   heartbeat(brokerId: number, fields: Partial<BrokerHeartbeatRequest> = {}): ControllerReply {
     return this.handle(ApiKey.BrokerHeartbeat, heartbeatBody(brokerId, this.epochOf(brokerId), fields), 2);
+  }
+
+  /** Has the brokers report an empty log for every election that waits for their log positions, and runs a tick. */
+  reportLogs(...brokerIds: readonly number[]): ControllerDecision {
+    const empty = { startOffset: 0, endOffset: 0, salvageEndOffset: -1, dueOffset: 0, isRecreated: false, epochs: [] };
+    const parts: ControllerDecision[] = [];
+    for (const brokerId of brokerIds) {
+      let logPositions: BrokerHeartbeatRequest['logPositions'] = [];
+      do {
+        const reply = this.heartbeat(brokerId, { logPositions });
+        parts.push(reply);
+        logPositions =
+          (reply.response as BrokerHeartbeatResponse).wantsLogPositions?.map(({ topicId, partition }) => {
+            return { topicId, partition, leaderEpoch: this.image.partition(topicId, partition)?.leaderEpoch ?? -1, ...empty };
+          }) ?? [];
+      } while (logPositions.length > 0);
+    }
+    return mergeDecisions([...parts, this.tick()]);
   }
 
   startBroker(brokerId: number, fields: Partial<BrokerRegistrationRequest> = {}): void {

@@ -63,7 +63,7 @@ test('without an ELR, the candidate is the survivor if it was in sync, and other
 test('producer ids and node ids skip ahead even if the clock is wrong, and static voters become dynamic', () => {
   const { nextProducerId, nextNodeId, features } = recover({});
   assert.deepEqual([nextProducerId, nextNodeId], [1_000_002_000, 130]);
-  assert.deepEqual([features.get('kraft.version'), features.get('jackdaw.version')], [1, 1]);
+  assert.equal(features.get('kraft.version'), 1);
 });
 
 test('an epoch always jumps far, and the jump can be recognized', () => {

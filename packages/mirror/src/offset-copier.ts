@@ -22,7 +22,7 @@ import { findStreamsProblems } from './streams-problems.ts';
 import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
 import { metadataPages, type SyncContext } from './topic-sync.ts';
 
-/** Unchanged offsets are recommitted at this interval, because a coordinator of release 0.3.0 would let them expire. */
+/** Unchanged offsets are recommitted at this interval, so that they do not expire as soon as the mirror has been deleted. */
 const repeatMs = 3_600_000;
 
 /** A round is abandoned after this many groups fail with retriable errors, since the source is probably down. */
@@ -137,7 +137,7 @@ export class OffsetCopier {
     const history = this.#groups.get(group.groupId) ?? { copied: new Map<string, CopiedOffset>(), renewedMs: -Infinity };
     this.#groups.set(group.groupId, history);
     const local = await target.groupOffsets(group, offsets);
-    const localOffsets = new Map(local?.map((one) => [partitionKey(one.topic, one.partition), one]));
+    const localOffsets = new Map(local.map((one) => [partitionKey(one.topic, one.partition), one]));
     // Recommit unchanged offsets periodically so that they do not expire. Skip share groups: their offsets do not expire, and
     // setting them resets the delivery counts.
     const mustRenew = !group.isShare && !isLast && nowMs - history.renewedMs >= repeatMs;
@@ -155,7 +155,7 @@ export class OffsetCopier {
       if (copiedEndOffset === null) continue;
       const previous = history.copied.get(key) ?? null;
       const stored = localOffsets.get(key);
-      const here = local === null ? (previous?.offset ?? null) : (stored?.offset ?? null);
+      const here = stored?.offset ?? null;
       if (one.offset < 0) {
         if (!mustClearStartOffset(here, previous, isLast)) continue;
         copied.set(key, { offset: one.offset, source: one.offset });
@@ -167,9 +167,7 @@ export class OffsetCopier {
         movedBack ??= `${one.topic}-${one.partition}`;
       if (offset === null) continue;
       copied.set(key, { offset, source: one.offset });
-      // Below `jackdaw.version` 3 the local offsets cannot be read (`local` is null). Do not count the group as behind then,
-      // because it may be consuming here already.
-      isBehind ||= local !== null && (here === null || here < offset);
+      isBehind ||= here === null || here < offset;
       const hasNewMetadata = stored?.offset === one.offset && stored.metadata !== one.metadata;
       if (offset !== here || hasNewMetadata || mustRenew) commits.push({ ...one, offset });
     }

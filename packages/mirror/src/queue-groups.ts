@@ -24,11 +24,8 @@ export async function syncQueueGroup({ source, target, definition, problems }: Q
   const { groupId, deadLetterTopic } = queueNames(queue);
   // With a prefix, the topics do not have the names that the configs refer to.
   if (definition.prefix !== '' || !isSelected(groupId, { included: ['*'], excluded: definition.groups.excluded })) return;
-  // A target below `jackdaw.version` 7 does not accept the revision, on a topic or on a group.
-  const isCopied = (key: string, value: string): boolean =>
-    shareKeys.test(key) || (key === queueRevisionKey && target.configs.accepts(key, value));
-  const localSettings = (): Map<string, string> =>
-    new Map([...target.groupSettings(groupId)].filter(([key, value]) => isCopied(key, value)));
+  const isCopied = (key: string): boolean => shareKeys.test(key) || key === queueRevisionKey;
+  const localSettings = (): Map<string, string> => new Map([...target.groupSettings(groupId)].filter(([key]) => isCopied(key)));
   await problems.attempt('topic', queue, `cannot copy the configs of the group of queue ${queue}`, async () => {
     if (localSettings().size === 0) {
       // Set the essential configs first, so that a forced promotion loses no jobs even if the source's cannot be copied.
@@ -45,7 +42,7 @@ export async function syncQueueGroup({ source, target, definition, problems }: Q
     if (described?.error !== undefined) throw described.error;
     const desired = new Map<string, string>();
     for (const { name, value, source: level } of described?.entries ?? []) {
-      if (level === 'group' && value !== null && isCopied(name, value)) desired.set(name, value);
+      if (level === 'group' && value !== null && isCopied(name)) desired.set(name, value);
     }
     // A queue that is being created, deleted or restored at the source has no group configs.
     if (desired.size === 0 || target.topic(queue)?.copy?.state === 'promoted') return;

@@ -74,8 +74,8 @@ export interface TargetCluster {
   completeCopies(mirror: string, copies: readonly FinishedCopy[]): Promise<void>;
   /** Collects the progress of the topics from their leaders. Partitions of unresponsive brokers are omitted. */
   progressOf(copies: readonly TopicCopy[]): Promise<ReadonlyMap<string, MirrorTopicStatus>>;
-  /** Returns the group's offsets for those of the partitions that have one, or null if the feature level does not allow it. */
-  groupOffsets(group: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[] | null>;
+  /** Returns the group's offsets for those of the partitions that have one. */
+  groupOffsets(group: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[]>;
   /** Sets a group's offsets. Returns false without a change if the group has local members. */
   commitOffsets(group: GroupKey, offsets: readonly LocalOffset[]): Promise<boolean>;
   addAcls(acls: readonly Acl[]): Promise<void>;

@@ -4,7 +4,7 @@
  */
 import { grouped } from '@jackdaw/base';
 import { describeConfigs, type Cluster, type DescribedConfigs, type TopicMetadata } from '@jackdaw/client';
-import { deadLetterTopicKey, dedupWindowKey, ErrorCode, errorName, queueKindOf, queueRoleKey, zeroUuid } from '@jackdaw/protocol';
+import { ErrorCode, errorName, queueKindOf, queueRoleKey, zeroUuid } from '@jackdaw/protocol';
 import type { MirrorDefinition } from './definition.ts';
 import { isSelected } from './names.ts';
 import type { Problems } from './problems.ts';
@@ -108,7 +108,6 @@ async function describeSettings(
   const resources = found.map(({ name }) => ({ type: 'topic' as const, name }));
   const described = new Map<string, DescribedConfigs>();
   for (const one of await describeConfigs(source, resources)) described.set(one.name, one);
-  const unmarked = await unmarkedQueues(source, [...described.values()]);
   return found.flatMap((topic) => {
     const configs = described.get(topic.name);
     if (configs === undefined || configs.error !== undefined) {
@@ -118,25 +117,10 @@ async function describeSettings(
     }
     const settings = settingsToCopy(configs.entries, target.configs);
     const role = configs.entries.find(({ name }) => name === queueRoleKey)?.value;
-    const isQueue = unmarked.includes(topic.name) || queueKindOf(topic.name, { role }) === 'queue';
-    if (isQueue && target.configs.accepts(queueRoleKey, 'jobs')) settings.set(queueRoleKey, 'jobs');
+    const isQueue = queueKindOf(topic.name, { role }) === 'queue';
     const skipped = skippedSettings(configs.entries, target.configs).filter((key) => !isClusterSpecific(key));
     return [{ topic, settings, skipped, isQueue }];
   });
-}
-
-/**
- * Returns the queues of a source below `jackdaw.version` 6, which only their groups' configs identify.
- */
-async function unmarkedQueues(source: Cluster, topics: readonly DescribedConfigs[]): Promise<string[]> {
-  const groups = topics.flatMap(({ name, entries }) => {
-    const has = (key: string): boolean => entries.some((entry) => entry.name === key && entry.source === 'topic');
-    return has(dedupWindowKey) && !has(queueRoleKey) ? [{ type: 'group', name } as const] : [];
-  });
-  const described = await describeConfigs(source, groups, { keys: [deadLetterTopicKey] });
-  return described
-    .filter(({ name, entries }) => queueKindOf(name, { deadLetterTopic: entries[0]?.value, hasQueueSettings: true }) === 'queue')
-    .map(({ name }) => name);
 }
 
 async function createCopies(context: SyncContext, topics: readonly SourceTopic[], mayCreate: boolean): Promise<void> {

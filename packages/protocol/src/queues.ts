@@ -19,17 +19,16 @@ export function redriveLogOf(deadLetterTopic: string): string {
   return `${deadLetterTopic}.redrive`;
 }
 
-/** The topic config that marks a topic as a part of a queue. It requires `jackdaw.version` 6. */
+/** The topic config that marks a topic as a part of a queue. */
 export const queueRoleKey = 'jackdaw.queue.role';
 /**
  * The topic config that lists the topics that a promoted topic was mirrored from, because dead letters and redrive logs refer to
  * topics by id. An item is a topic id, followed for a dead-letter topic by each partition's copied end offset, as in `ID:17:4`.
- * It requires `jackdaw.version` 6.
  */
 export const promotedFromKey = 'jackdaw.promoted.from';
 /**
  * The topic and group config with the revision of the last `Queue.declare` that changed the resource. The controller rejects a
- * lower value, and with it the rest of that change. It requires `jackdaw.version` 7.
+ * lower value, and with it the rest of that change.
  */
 export const queueRevisionKey = 'jackdaw.queue.revision';
 /** The group config that names a share group's dead-letter topic. */

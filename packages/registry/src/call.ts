@@ -15,7 +15,7 @@ export interface Call {
   /** Set once `useTopicContext=true` has been applied to the `subject` parameter. */
   readonly topicContext?: string | null;
   readonly caller: Caller;
-  readonly host: Pick<RegistryHost, 'whyNoNewSetting' | 'contextOfTopic' | 'limits'>;
+  readonly host: Pick<RegistryHost, 'contextOfTopic' | 'limits'>;
 }
 
 /** In a route's path, `:name` matches one segment. */

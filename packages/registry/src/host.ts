@@ -34,11 +34,6 @@ export interface RegistryHost extends EventLoop {
    * Returns the reason why the registry is read-only, such as another registry writing to the topic, or null if it is writable.
    */
   whyReadOnly(): string | null;
-  /**
-   * Returns why the named config field cannot be changed yet, or null if it can. Brokers of release 0.3.0 ignore the field, so it
-   * must stay unchanged for as long as such a broker can join the cluster.
-   */
-  whyNoNewSetting(name: string): string | null;
   /** Returns the context that a topic's config names, such as `.sales`, or null if it names none. */
   contextOfTopic(topic: string): string | null;
   readonly limits: Limits;

@@ -35,7 +35,6 @@ export class MemoryBrokers {
   /** If set, reads of the topic return this instead. */
   outage: (() => Promise<never>) | null = null;
   readOnlyReason: string | null = null;
-  hasOldBrokers = false;
   /** The contexts that topic configs name. */
   readonly topicContexts = new Map<string, string>();
   /** Call counts and reported errors. */
@@ -166,7 +165,6 @@ export class MemoryBrokers {
         this.calls.forward++;
         return this.#registries[this.leader]!.handleForwarded(request, caller);
       },
-      whyNoNewSetting: (name) => (this.hasOldBrokers ? `${name} needs an upgrade` : null),
       contextOfTopic: (topic) => this.topicContexts.get(topic) ?? null,
       whyReadOnly: () => this.readOnlyReason,
       ...(this.#worker !== null && { work: (work: SchemaWork) => this.#work(work) }),

@@ -140,15 +140,6 @@ test('an alias redirects requests, and needs the permission on both subjects', a
   assert.equal(await brokers.get('/subjects/other/versions'), 40401);
 });
 
-test('a setting that older brokers ignore is rejected until they are gone, and is not forwarded', async (context) => {
-  const brokers = await startRegistry(context, 2);
-  brokers.hasOldBrokers = true;
-  const body = { overrideRuleSet: { domainRules: [rule('a')] } };
-  assert.equal((await brokers.request('PUT', '/config/s', { body, broker: 1 })).status, 422);
-  assert.equal(brokers.calls.forward, 0);
-  assert.deepEqual(await brokers.send('PUT', '/config/s', { compatibility: 'FULL', alias: null }), { compatibility: 'FULL' });
-});
-
 test('misspelled, unsupported and malformed settings are rejected, and nothing is written', async (context) => {
   const brokers = await startRegistry(context);
   const configs: readonly (readonly [object, number])[] = [

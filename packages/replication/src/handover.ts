@@ -41,7 +41,7 @@ export type HandoverStep =
 
 /** A handover is given up after this long without progress. */
 export const handoverStallMs = 1_000;
-/** The limit for a sick or silent leader's handover. Release 0.7.0 applies it to planned moves too. */
+/** The limit for a sick or silent leader's handover. */
 export const maxHandoverMs = 5_000;
 /** A leader that the controller has lost is waited for only if it has sent this follower something within this time. */
 const recentPushMs = 500;

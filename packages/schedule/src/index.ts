@@ -8,7 +8,6 @@ export { compose, sizeOf, type DeadLetterOrigin } from './compose.ts';
 export {
   encodeDecision,
   encodeNotes,
-  encodeSeparator,
   encodeWritten,
   notesBefore,
   readNote,

@@ -85,7 +85,7 @@ export interface Shipment {
   readonly reasons?: readonly string[];
   /**
    * Present if the records are a queue's jobs and carry their ids, so that the target rejects duplicates. It lists the records
-   * whose ids a cancellation has freed. Requires `jackdaw.version` 5.
+   * whose ids a cancellation has freed.
    */
   readonly freedIds?: readonly Offset[];
 }
@@ -187,14 +187,6 @@ export function encodeDecision(kind: 'hastened' | 'cancelled', offsets: readonly
     notes.push({ kind, atMs, offsets: offsets.slice(from, from + recordsPerNote) });
   }
   return encodeNotes(notes, atMs);
-}
-
-/**
- * Encodes a note that has no effect, to be written between the notes of an interrupted append and the notes of its retry. Without
- * this separator, release 0.3.0 would read both groups as the notes of one batch.
- */
-export function encodeSeparator(atMs: number): Uint8Array {
-  return encodeNotes([{ kind: 'hastened', atMs, offsets: [] }], atMs);
 }
 
 /** Returns the number of notes, and therefore offsets, that precede a batch with this many records. */

@@ -3,8 +3,6 @@
  * keys.
  *
  * The first request creates the internal topic. Clients get COORDINATOR_NOT_AVAILABLE until the partition has a live leader.
- * Transactional producers get the same error, with an explanation, while the cluster's feature level does not allow
- * transactions. Every client retries it until its own timeout, and so continues once the level is raised.
  *
  * Share coordinators (v6) are looked up only by brokers. While `share.version` disables share groups, no share coordinator
  * exists; Kafka would create its topic anyway.
@@ -19,7 +17,6 @@ import { naming, requires, requiresOfEach } from './dispatch/access-rules.ts';
 import { to } from '../core/security/access-guard.ts';
 import { defineHandler, type AccessRule } from './dispatch/handler.ts';
 import { hasShareGroups } from '../core/groups/share-groups.ts';
-import { checkTransactionsEnabled } from '../core/transactions/transactions-enabled.ts';
 
 const firstBatchedVersion = 4;
 const firstShareVersion = 6;
@@ -87,12 +84,8 @@ function hasKeyType(keyType: number, version: number): boolean {
 }
 
 function errorOf(broker: BrokerServices, keyType: number): Coordinator | null {
-  const topic = coordinatorOfType(keyType);
-  if (topic === coordinatorTopics.share)
-    return hasShareGroups(broker.image()) ? null : failed(ErrorCode.COORDINATOR_NOT_AVAILABLE);
-  if (topic !== coordinatorTopics.transaction) return null;
-  const error = checkTransactionsEnabled(broker);
-  return error === null ? null : failed(error.errorCode, error.errorMessage);
+  const isDisabled = coordinatorOfType(keyType) === coordinatorTopics.share && !hasShareGroups(broker.image());
+  return isDisabled ? failed(ErrorCode.COORDINATOR_NOT_AVAILABLE) : null;
 }
 
 function coordinatorOf(

@@ -10,7 +10,6 @@ import type { InitProducerIdRequest, InitProducerIdResponseDraft } from '@jackda
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { defineHandler, type RequestContext } from './dispatch/handler.ts';
 import { initialisesProducer } from './shared/transaction-access.ts';
-import { checkTransactionsEnabled } from '../core/transactions/transactions-enabled.ts';
 import { fencedFor } from './shared/transaction-requests.ts';
 
 const firstVersionWithFenced = 4;
@@ -33,8 +32,6 @@ function initTransactions(
   { version, connection }: RequestContext,
 ): Promise<InitProducerIdResponseDraft> | InitProducerIdResponseDraft {
   const { transactionalId, producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request;
-  const error = checkTransactionsEnabled(broker);
-  if (error !== null) return failed(error.errorCode);
   const shard = broker.transactions.shardOf(transactionalId);
   if (isError(shard)) return failed(shard);
   const expected = producerId === -1 ? null : { producerId, producerEpoch };

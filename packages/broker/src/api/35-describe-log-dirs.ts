@@ -31,10 +31,7 @@ export const describeLogDirsHandler = defineHandler({
   errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, results: [] }),
 });
 
-export async function describeLogDirs(
-  broker: BrokerServices,
-  request: DescribeLogDirsRequest,
-): Promise<DescribeLogDirsResponseDraft> {
+async function describeLogDirs(broker: BrokerServices, request: DescribeLogDirsRequest): Promise<DescribeLogDirsResponseDraft> {
   return {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
@@ -67,7 +64,7 @@ async function describe(broker: BrokerServices, logDir: string, request: Describ
 async function topicsIn(
   broker: BrokerServices,
   directory: Directory,
-  { topics: requested, wantsMirrors }: DescribeLogDirsRequest,
+  { topics: requested }: DescribeLogDirsRequest,
 ): Promise<TopicResult[]> {
   const requestedPartitions =
     requested === null ? null : new Map(requested.map(({ topic, partitions }) => [topic, new Set(partitions)]));
@@ -76,14 +73,7 @@ async function topicsIn(
     const { topicName, partition } = replica;
     if (requestedPartitions !== null && requestedPartitions.get(topicName)?.has(partition) !== true) return;
     const ofTopic = byTopic.get(topicName) ?? [];
-    const mirror = wantsMirrors && !isFutureKey ? mirrorOf(broker, replica) : null;
-    ofTopic.push({
-      partitionIndex: partition,
-      partitionSize: sizeBytes,
-      offsetLag,
-      isFutureKey,
-      ...(mirror !== null && { mirror }),
-    });
+    ofTopic.push({ partitionIndex: partition, partitionSize: sizeBytes, offsetLag, isFutureKey });
     byTopic.set(topicName, ofTopic);
   };
   const slices = new Slices('DescribeLogDirs', broker);
@@ -101,15 +91,4 @@ async function topicsIn(
     add(replica, { sizeBytes, offsetLag, isFutureKey: true });
   }
   return [...byTopic].map(([name, partitions]) => ({ name, partitions }));
-}
-
-/**
- * A replica's mirror progress, for the DescribeLogDirs response. Brokers and clients of release 0.3.0 read it there, because they
- * lack DescribeMirrors.
- */
-function mirrorOf(broker: BrokerServices, replica: Partition): TopicResult['partitions'][number]['mirror'] {
-  const progress = broker.features.mirrors.progressOf(replica);
-  if (progress === null) return null;
-  const { logEndOffset, sourceEndOffset, timestamp, isFinished, problem } = progress;
-  return { logEndOffset, sourceEndOffset, timestamp, isFinished, problem };
 }

@@ -18,7 +18,7 @@ export const createDelegationTokenHandler = defineHandler({
   api: apis.createDelegationToken,
   access: ({ checkedByHandler }) => checkedByHandler(createTokens),
   handle: async (broker, request, context) => {
-    const error = checkTokenRequest(broker, context);
+    const error = checkTokenRequest(context);
     if (error !== ErrorCode.NONE) return noToken(request, error, context);
     // A delegation token has no groups, so its holder would bypass a DENY for one of them.
     const { groups = [], delegationEndsMs } = context.connection.principal;

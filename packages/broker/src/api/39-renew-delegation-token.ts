@@ -10,7 +10,7 @@ export const renewDelegationTokenHandler = defineHandler({
   api: apis.renewDelegationToken,
   access: ({ allowAll }) => allowAll('the controller checks that the caller is the owner or a renewer'),
   handle: (broker, request, context) => {
-    const errorCode = checkTokenRequest(broker, context);
+    const errorCode = checkTokenRequest(context);
     if (errorCode !== ErrorCode.NONE) return { errorCode, expiryTimestampMs: noTimestamp, throttleTimeMs: 0 };
     return forwardAsClient(broker, context, { api: controllerApis.renewDelegationToken, request });
   },

@@ -11,7 +11,7 @@ export const expireDelegationTokenHandler = defineHandler({
   api: apis.expireDelegationToken,
   access: ({ allowAll }) => allowAll('the controller checks that the caller is the owner or a renewer'),
   handle: (broker, request, context) => {
-    const errorCode = checkTokenRequest(broker, context);
+    const errorCode = checkTokenRequest(context);
     if (errorCode !== ErrorCode.NONE) return { errorCode, expiryTimestampMs: noTimestamp, throttleTimeMs: 0 };
     return forwardAsClient(broker, context, { api: controllerApis.expireDelegationToken, request });
   },

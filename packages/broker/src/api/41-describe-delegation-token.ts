@@ -27,7 +27,7 @@ export const describeDelegationTokenHandler = defineHandler({
   access: ({ checkedByHandler }) => checkedByHandler(describeToken, describeTokensOf),
   cost: { pool: 'listings' },
   handle: (broker, request, context) => {
-    const error = checkTokenRequest(broker, context);
+    const error = checkTokenRequest(context);
     if (error !== ErrorCode.NONE) return { errorCode: error, tokens: [], throttleTimeMs: 0 };
     const { hmacOf } = broker.tokens;
     if (hmacOf === null) return { errorCode: ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED, tokens: [], throttleTimeMs: 0 };

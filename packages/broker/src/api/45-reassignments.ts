@@ -4,7 +4,7 @@
  * The controller makes the changes, but the list is served from this broker's metadata. The alter response therefore waits
  * until the reassignment is visible here. The wait is short, because another change may already have replaced it.
  */
-import { isReassigning, jackdawLevels, type MetadataImage, type TopicImage } from '@jackdaw/metadata';
+import { isReassigning, type MetadataImage, type TopicImage } from '@jackdaw/metadata';
 import {
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionReassignmentsResponseDraft,
@@ -12,7 +12,6 @@ import {
   ErrorCode,
 } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
-import { checkFeatureLevel } from '../core/quorum/feature-level.ts';
 import { to } from '../core/security/access-guard.ts';
 import { defineHandler, type RequestError } from './dispatch/handler.ts';
 import { boundedTimeoutMs, whenImageShows } from './shared/image-waits.ts';
@@ -48,8 +47,6 @@ export const alterPartitionReassignmentsHandler = defineHandler({
   api: apis.alterPartitionReassignments,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, request) => {
-    const error = checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'reassigning partitions');
-    if (error !== null) return alterError(request, error);
     const timeoutMs = boundedTimeoutMs(request.timeoutMs);
     const response = await broker.controller.call(controllerApis.alterPartitionReassignments, request, timeoutMs);
     const done = new Set(

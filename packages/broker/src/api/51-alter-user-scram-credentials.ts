@@ -3,7 +3,7 @@
  *
  * The response waits until this broker has applied the change, so that a new user can authenticate here immediately.
  */
-import { jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
+import type { MetadataImage } from '@jackdaw/metadata';
 import {
   type AlterUserScramCredentialsRequest,
   type AlterUserScramCredentialsResponseDraft,
@@ -13,7 +13,6 @@ import {
 import { controllerApis } from '../core/quorum/controller-apis.ts';
 import { to } from '../core/security/access-guard.ts';
 import { imageWaitMs } from './shared/acl-changes.ts';
-import { checkFeatureLevel } from '../core/quorum/feature-level.ts';
 import { defineHandler, type RequestError } from './dispatch/handler.ts';
 import { controllerTimeoutMs, whenImageShows } from './shared/image-waits.ts';
 
@@ -23,8 +22,6 @@ export const alterUserScramCredentialsHandler = defineHandler({
   api: apis.alterUserScramCredentials,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, request) => {
-    const error = checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'changing users');
-    if (error !== null) return errorResponse(request, error);
     // Once a user has been deleted, the controller no longer accepts users from static configuration. So register this broker's
     // configured users before forwarding a deletion.
     if (request.deletions.length > 0) await broker.configuredUsers.importUsers();

@@ -5,7 +5,6 @@
  * renews locks (KIP-1222) or closes the session fetches no records.
  */
 import { maxMemberIdLength } from '@jackdaw/coordinator';
-import { supportsJobControl, supportsJobFeatures } from '@jackdaw/metadata';
 import { apis, ErrorCode, isError, type ShareFetchRequest, type ShareFetchResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../core/groups/share-groups.ts';
 import { acknowledgeAll, type AcknowledgeResult } from '../features/share/acknowledge.ts';
@@ -100,8 +99,8 @@ async function fetchFor(broker: BrokerServices, { request, session, context, ack
     batchSize,
     maxBytes: Math.min(maxBytes, quota?.maxFetchBytes ?? Infinity),
     isRecordLimit: request.shareAcquireMode === recordLimitMode,
-    keepsLocks: request.keepsLocks && supportsJobFeatures(broker.image()),
-    isolatesCrashes: request.isolatesCrashes && supportsJobControl(broker.image()),
+    keepsLocks: request.keepsLocks,
+    isolatesCrashes: request.isolatesCrashes,
     mayRead: (topicId) => {
       const isAllowed = mayRead(topicId);
       if (isAllowed) usage.onRead(connection, { topicId }, 0, broker.clock.monotonicMs());

@@ -1,8 +1,4 @@
-/**
- * AddRaftVoter v0–1: adds a voter to the metadata quorum (KIP-853). Forwarded to the quorum leader.
- *
- * A 0.1.0 leader does not implement this API, so the request is rejected locally below `jackdaw.version` 1.
- */
+/** AddRaftVoter v0–1: adds a voter to the metadata quorum (KIP-853). Forwarded to the quorum leader. */
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
 import { to } from '../core/security/access-guard.ts';

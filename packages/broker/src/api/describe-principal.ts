@@ -12,7 +12,7 @@ export const describePrincipalHandler = defineHandler({
     errorCode: ErrorCode.NONE,
     principal: principalText(principal),
     groups: principal.groups ?? [],
-    groupAclWarning: groupAclWarning(broker.config, broker.image()),
+    groupAclWarning: groupAclWarning(broker.config),
     groupDenyWarning: groupDenyWarning(broker.config),
   }),
   errorResponse: (_request, { errorCode }) => ({

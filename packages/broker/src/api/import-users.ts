@@ -3,10 +3,9 @@
  *
  * The response waits until this broker has applied the change, so that the users can authenticate here immediately.
  */
-import { hasImportedUser, jackdawLevels } from '@jackdaw/metadata';
+import { hasImportedUser } from '@jackdaw/metadata';
 import { apis, userImportOutcomes } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
-import { checkFeatureLevel } from '../core/quorum/feature-level.ts';
 import { to } from '../core/security/access-guard.ts';
 import { imageWaitMs } from './shared/acl-changes.ts';
 import { defineHandler } from './dispatch/handler.ts';
@@ -18,8 +17,6 @@ export const importUsersHandler = defineHandler({
   api: apis.importUsers,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, request) => {
-    const error = checkFeatureLevel(jackdawLevels.guarded, broker.image(), 'importing users');
-    if (error !== null) return { throttleTimeMs: 0, ...error, results: [] };
     // Register this broker's configured users first, so that imported users cannot take their names.
     await broker.configuredUsers.importUsers();
     const response = await broker.controller.call(controllerApis.importUsers, request, controllerTimeoutMs(broker));

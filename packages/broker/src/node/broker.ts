@@ -391,7 +391,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
       memory: services.responseMemory,
       handler: dispatcher,
       connectionRateOf: (address) => services.quotas.connectionRateOf(address),
-      guardOf: (config) => security.guardOf(config, services.configuredUsers, services.image),
+      guardOf: (config) => security.guardOf(config, services.configuredUsers),
     },
     admin: metrics && {
       metrics,

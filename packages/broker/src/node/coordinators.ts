@@ -3,13 +3,7 @@
  * its service, and a line in the metadata package's `coordinatorTopics`.
  */
 import type { Limits } from '@jackdaw/base';
-import {
-  coordinatorTopics,
-  supportsLiveResets,
-  supportsSkippedRanges,
-  type CoordinatorTopic,
-  type MetadataImage,
-} from '@jackdaw/metadata';
+import { coordinatorTopics, type CoordinatorTopic, type MetadataImage } from '@jackdaw/metadata';
 import { StateMemory, type GroupEvent, type TransactionEvent } from '@jackdaw/coordinator';
 import type { LogManager } from '@jackdaw/log';
 import type { Codecs } from '@jackdaw/protocol';
@@ -82,9 +76,7 @@ export class Coordinators implements Coordinator {
       limits: options.limits,
       memory,
       config: groupConfigOf(config.view),
-      addedPartitions: () => addedPartitionsModeOf(image(), config.view),
-      supportsLiveResets: () => supportsLiveResets(image()),
-      supportsSkippedRanges: () => supportsSkippedRanges(image()),
+      addedPartitions: () => addedPartitionsModeOf(config.view),
       consumerConfigOf: (groupId) => consumerGroupConfigOf(groupId, image(), config.view),
       shareConfigOf: (groupId) => shareMembershipConfigOf(groupId, image(), config.view),
       streamsConfigOf: (groupId) => streamsGroupConfigOf(groupId, image(), config.view),
@@ -108,7 +100,6 @@ export class Coordinators implements Coordinator {
       findOpenPartitions: () => findOpenPartitions(options.logManager),
       sendMarkers: (order) => this.markers.send(order),
       onEvent: (event, partition) => this.#onTransaction(event, partition),
-      onRejected: (reason) => log.warnRateLimited({}, reason, 'transactions'),
     });
     this.shareStates = new ShareStateService({
       ...this.#common('share states', coordinatorTopics.share),

@@ -13,7 +13,6 @@ import {
   directoryIds,
   directoryOf,
   leaderRecovering,
-  supportsLargeJournal,
   type MetadataDelta,
   type MetadataImage,
   type PartitionChange,
@@ -73,7 +72,6 @@ export class MetadataPublisher {
     if (delta.clusterIdChanged) this.#expectOwnCluster(image.clusterId);
     this.#options.broker.groups.onMetadata(delta);
     this.#publishConfigs(delta, image);
-    for (const { journal } of this.#options.broker.logManager.directories) journal.allowLargeFiles(supportsLargeJournal(image));
     this.#publishDeletions(delta);
     if (this.#isRegistered) this.#options.broker.workarounds.onMetadata(delta);
     this.#options.broker.peers.onMetadata(delta);

@@ -72,8 +72,7 @@ export class NeedForClients {
     }
     this.#lastPings.set(brokerId, { atMs, silentSinceMs: null });
     if (response === 'refused') return 'unready';
-    // A release that does not report its readiness may be ready.
-    return response.readiness === undefined || response.readiness === '' ? 'ready' : response.readiness;
+    return response.readiness || 'unready';
   }
 
   /** Without a recent ping, only a sideline shows that a silence began before now. A fenced broker may have died just now. */

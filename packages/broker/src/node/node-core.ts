@@ -364,7 +364,7 @@ export class NodeCore {
       timers: platform.scheduler,
       nodeId: config.nodeId,
       ownAddress: () => (this.endpoint === null ? '' : addressText(this.endpoint)),
-      incarnationId: () => incarnationId,
+      incarnationId,
       clusterId: () => clusterId,
       registeredAt: (id) => rpcAddressOf(this.metadata.image, id, config.controllerListener.name) ?? null,
       onMessage: (message) => {

@@ -7,13 +7,12 @@
 import { Buffer } from 'node:buffer';
 import { maxOf, setRepeating, type Timer } from '@jackdaw/base';
 import { readSmallFile, replaceFile } from '@jackdaw/log';
-import { jackdawLevels, scramMechanisms } from '@jackdaw/metadata';
+import { scramMechanisms } from '@jackdaw/metadata';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import { imageWaitMs } from '../api/shared/acl-changes.ts';
 import type { BrokerServices } from '../api/dispatch/broker-services.ts';
 import { whenImageShows } from '../api/shared/image-waits.ts';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
-import { checkFeatureLevel } from '../core/quorum/feature-level.ts';
 import { quorumDirectory } from '../core/quorum/missing-metadata.ts';
 import { isHttpLoginRequired } from '../core/security/http-login.ts';
 import {
@@ -103,8 +102,6 @@ async function resetPassword(broker: BrokerServices, request: PasswordResetReque
   const { user: name, iterations, expiresMs } = request;
   const { image, clock, nodeId } = broker;
   const controller = auditedController(broker, { principal: `Broker:${nodeId}`, via: 'reset-password' });
-  const levelError = checkFeatureLevel(jackdawLevels.elasticAndSecure, image(), 'changing users');
-  if (levelError !== null) return { kind: 'failed', reason: levelError.errorMessage ?? errorName(levelError.errorCode) };
   const existing = image().access.users.get(name);
   const credentials = request.credentials.filter(
     ({ mechanism, isAdded }) => isAdded || existing?.has(scramMechanisms[mechanism]) === true,

@@ -8,8 +8,7 @@ import {
   directoryOf,
   haveReassignmentsPriority,
   isDirectoryOnline,
-  jackdawLevel,
-  jackdawLevels,
+  supportsRecopy,
   type MetadataImage,
 } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
@@ -258,7 +257,7 @@ export class ReplicaCore {
       replicaLagTimeMaxMs: () => config.view.number('replica.lag.time.max.ms') + this.#options.recentPauseMs(),
       haveReassignmentsPriority: () => haveReassignmentsPriority(config.view),
       mayAppend: this.#options.mayAppend,
-      canRecopy: () => jackdawLevel(image()) >= jackdawLevels.since090,
+      canRecopy: () => supportsRecopy(image()),
       broker: (id, replica) => replicaBrokerStateOf(image(), id, replica, this.topicConfigs),
       follow: (partition, follower) => this.replication.follow(partition, follower),
       unfollow: (partition) => this.replication.unfollow(partition),

@@ -4,7 +4,7 @@
  */
 import { during, setRepeating, sometimes, type Timer } from '@jackdaw/base';
 import type { LogManager } from '@jackdaw/log';
-import { noFaults, sidelineSettings, supportsSidelining, type HealthReport, type SidelineSettings } from '@jackdaw/metadata';
+import { noFaults, sidelineSettings, type HealthReport, type SidelineSettings } from '@jackdaw/metadata';
 import { lagWindowMs, type LagMonitor } from '@jackdaw/replication';
 import type { ClientListeners } from '../core/net/client-listeners.ts';
 import type { BrokerLifecycle, Sickness } from '../core/quorum/broker-lifecycle.ts';
@@ -67,12 +67,11 @@ export class SicknessWatch implements Sickness {
     this.#fullDisks = new FullDisks(options.environment.log, options.onDiskFull);
   }
 
-  get report(): Partial<HealthReport> {
-    if (!supportsSidelining(this.#options.core.metadata.image)) return {};
+  get report(): HealthReport {
     return { ...this.#report, metadataStallMs: Math.min(Math.round(this.#stalledMs), 2 ** 31 - 1) };
   }
 
-  /** The evidence of the last window, at any feature level. */
+  /** The evidence of the last window. */
   get latest(): HealthReport {
     return this.#report;
   }
@@ -131,7 +130,7 @@ export class SicknessWatch implements Sickness {
     const { environment, core, lagMonitor, lifecycle } = this.#options;
     const { lastIndex, commitIndex, appliedIndex, leaderId } = core.quorum.status;
     const settings = sidelineSettings(environment.config.view);
-    this.#isEnabled = settings.isAutomatic && supportsSidelining(core.metadata.image);
+    this.#isEnabled = settings.isAutomatic;
     this.#silenceVerdictMs = settings.silenceVerdictMs;
     this.#leaderlessTicks = leaderId === null ? this.#leaderlessTicks + 1 : 0;
     const pauseMs = this.#pauses.tick();

@@ -1,7 +1,4 @@
-/**
- * Tests the APIs of features that are not enabled. Responses match those of Apache Kafka 4.4.0 with the same features off, and
- * requests that need a feature are rejected with an explanation.
- */
+/** Tests the APIs of features that are not enabled. Responses match those of Apache Kafka 4.4.0 with the same features off. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -10,14 +7,7 @@ import {
   decodeWhole,
   encodeBody,
   errorName,
-  type AlterPartitionReassignmentsResponse,
-  type AlterScheduledRecordsResponse,
-  type ListScheduledRecordsResponse,
-  type AlterUserScramCredentialsResponse,
   type DescribeUserScramCredentialsResponse,
-  type FindCoordinatorResponse,
-  type ImportUsersResponse,
-  type InitProducerIdResponse,
 } from '@jackdaw/protocol';
 import type { BrokerServices } from '../../src/api/dispatch/broker-services.ts';
 import { handlers } from '../../src/api/dispatch/handlers.ts';
@@ -25,10 +15,8 @@ import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 
 const image = imageOfTopics([{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAABA', partitions: 1, replicas: [1, 2] }]);
-const logged: string[] = [];
 const broker = {
   image: () => image,
-  transactions: { reportRejection: (reason: string) => logged.push(reason) },
   access: { isEnabled: false },
   tokens: { hmacOf: null },
   clock: { monotonicMs: () => 0 },
@@ -75,7 +63,7 @@ test('quota filters are validated even if no quotas exist', async () => {
   assert.equal(await quotas('color', 2, null), 'UNSUPPORTED_VERSION');
 });
 
-test('each unknown SCRAM user gets an error, and creating users requires the feature level', async () => {
+test('each unknown SCRAM user gets an error', async () => {
   const { results } = await send<DescribeUserScramCredentialsResponse>(ApiKey.DescribeUserScramCredentials, {
     users: [{ name: 'a' }, { name: 'b' }, { name: 'b' }],
   });
@@ -86,56 +74,4 @@ test('each unknown SCRAM user gets an error, and creating users requires the fea
       ['b', 'DUPLICATE_RESOURCE'],
     ],
   );
-  const hash = new Uint8Array(4);
-  const altered = await send<AlterUserScramCredentialsResponse>(ApiKey.AlterUserScramCredentials, {
-    deletions: [{ name: 'a', mechanism: 1 }],
-    upsertions: [{ name: 'b', mechanism: 1, iterations: 4_096, salt: hash, saltedPassword: hash }],
-  });
-  assert.deepEqual(
-    altered.results.map(({ errorCode }) => errorName(errorCode)),
-    ['UNSUPPORTED_VERSION', 'UNSUPPORTED_VERSION'],
-  );
-  assert.match(altered.results[0]?.errorMessage ?? '', /jackdaw cluster features upgrade/);
-});
-
-test('reassignments are rejected while the cluster may contain 0.1.0 brokers', async () => {
-  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas: [1, 3] }] }];
-  const { errorCode } = await send<AlterPartitionReassignmentsResponse>(ApiKey.AlterPartitionReassignments, { topics });
-  assert.equal(errorName(errorCode), 'UNSUPPORTED_VERSION');
-});
-
-test('listing or altering scheduled records requires the feature level', async () => {
-  const remedy = /requires feature level jackdaw.version 2; the cluster is at 0\..* jackdaw cluster features upgrade/;
-  const requested = { topics: null, limit: 1, timeoutMs: 1_000 };
-  const listed = await send<ListScheduledRecordsResponse>(ApiKey.ListScheduledRecords, requested);
-  const topics = [{ name: 'later', partitions: [{ partitionIndex: 0, offsets: [1] }] }];
-  const change = { action: 0, topics, timeoutMs: 1_000 };
-  const altered = await send<AlterScheduledRecordsResponse>(ApiKey.AlterScheduledRecords, change);
-  for (const response of [listed, altered.topics[0]?.partitions[0]]) {
-    assert.equal(errorName(response?.errorCode ?? 0), 'UNSUPPORTED_VERSION');
-    assert.match(response?.errorMessage ?? '', remedy);
-  }
-});
-
-test('importing users requires the feature level', async () => {
-  const response = await send<ImportUsersResponse>(ApiKey.ImportUsers, { users: [], replaces: false, validateOnly: false });
-  assert.equal(errorName(response.errorCode), 'UNSUPPORTED_VERSION');
-  assert.match(response.errorMessage ?? '', /^importing users requires feature level jackdaw.version 2; .* features upgrade$/);
-});
-
-test('transactions get a retriable error until the feature level is raised, and it is logged', async () => {
-  const remedy = /requires feature level jackdaw.version 1; the cluster is at 0\..* jackdaw cluster features upgrade/;
-  const transaction = { keyType: 1, key: 'id', coordinatorKeys: ['id'] };
-  const { coordinators } = await send<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction);
-  // librdkafka uses this version.
-  const old = await send<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction, 2);
-  for (const { errorCode, errorMessage } of [...coordinators, old]) {
-    assert.equal(errorName(errorCode), 'COORDINATOR_NOT_AVAILABLE');
-    assert.match(errorMessage ?? '', remedy);
-  }
-  const begin = { transactionalId: 'id', transactionTimeoutMs: 1_000 };
-  const { errorCode } = await send<InitProducerIdResponse>(ApiKey.InitProducerId, begin);
-  assert.equal(errorName(errorCode), 'COORDINATOR_NOT_AVAILABLE', 'from a broker that has not heard of the new level');
-  assert.equal(logged.length, 3);
-  assert.match(logged[0] ?? '', remedy);
 });

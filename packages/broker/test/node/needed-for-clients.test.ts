@@ -6,7 +6,7 @@ import { NeedForClients, type PeerRegistration } from '../../src/node/needed-for
 import type { Readiness } from '../../src/runtime/rpc/messages.ts';
 
 type Silent = 'silent' | 'shut down' | 'just sidelined' | 'long sidelined' | 'long sidelined for its disk';
-type Peer = Readiness | Silent | 'old release' | 'refused' | 'wrong node';
+type Peer = Readiness | Silent | 'refused' | 'wrong node';
 
 const startMs = 1_000_000;
 const sidelines: Partial<Record<Peer, PeerRegistration['sideline']>> = {
@@ -19,7 +19,6 @@ function responseOf(nodeId: number, peer: Peer): PingResult {
   const identity = { clusterId: 'c', nodeId, incarnationId: 'i' };
   if (peer === 'ready' || peer === 'stand-in' || peer === 'delayed' || peer === 'unready')
     return { ...identity, readiness: peer };
-  if (peer === 'old release') return { ...identity, readiness: '' };
   if (peer === 'wrong node') return { ...identity, nodeId: 7, readiness: 'unready' };
   return peer === 'refused' ? peer : 'failed';
 }
@@ -53,7 +52,7 @@ for (const peer of ['unready', 'refused', 'shut down', 'long sidelined'] as cons
   });
 }
 
-for (const peer of ['ready', 'stand-in', 'old release'] as const) {
+for (const peer of ['ready', 'stand-in'] as const) {
   test(`a broker is not needed while a peer is ready: ${peer}`, async () => {
     const isNeeded = newBroker();
     assert.deepEqual([await isNeeded('unready', peer), await isNeeded('unready', peer, { afterMs: 60_000 })], [false, false]);

@@ -1,6 +1,5 @@
 /** `jackdaw restore` without `--topic`: fills this node's empty data directories from a restore point. */
 import type { BrokerConfig, MissingRecords, OpenPoint, RestorePlan } from '@jackdaw/broker';
-import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import { int32Max } from '@jackdaw/protocol';
 import { fromBroker } from '../broker-package.ts';
 import type { Context } from '../command.ts';
@@ -62,7 +61,7 @@ export async function restoreNode(args: NodeRestoreArgs, context: Context): Prom
 
 async function showPlan(
   { out }: Context,
-  { nodeId, logDirs, view }: BrokerConfig,
+  { nodeId, logDirs }: BrokerConfig,
   point: OpenPoint,
   plan: RestorePlan,
   missing?: readonly MissingRecords[],
@@ -89,12 +88,6 @@ async function showPlan(
     name: clusterId,
     lines: (paint) => renderFacts(facts, paint),
   });
-  if (view.boolean('remote.log.storage.system.enable') && jackdawLevel(plan.image) < jackdawLevels.since050) {
-    out.warn(
-      `the point is below jackdaw.version ${jackdawLevels.since050}, so all its restores keep their tier in ${clusterId}/. ` +
-        'Never delete that folder while one of them is in use, and try a restore with `jackdaw backup rehearse`',
-    );
-  }
   if (reducedTopics > 0)
     out.warn(`${reducedTopics} topic(s) get fewer replicas, because there are only ${brokerIds.length} broker(s)`);
 }

@@ -19,7 +19,6 @@ const recheckMs = 1_000;
 const groupsChanged = unavailable("the user's groups have changed; send the request again");
 
 interface SessionCookie {
-  readonly name: string;
   readonly brokerId: number;
   readonly secret: string;
 }
@@ -59,9 +58,8 @@ export class Sessions {
   /** `grant` is null for a password login. */
   begin(exchange: Exchange, user: ConsoleUser, grant: TokenGrant | null): void {
     const { nodeId, settings } = this.#host;
-    const { shared, local } = this.#cookieNames();
     const cookie = {
-      name: this.#host.peerSessions.isSupported() ? shared : local,
+      name: this.#cookieName(),
       value: `${nodeId}.${this.store.begin(user, grant)}`,
       maxAgeSeconds: sessionLifetimeMs / 1_000,
     };
@@ -70,11 +68,10 @@ export class Sessions {
 
   /** Returns the user who was logged in, if any. */
   async end(exchange: Exchange): Promise<ConsoleUser | null> {
-    let ended: SessionState | null = null;
-    for (const cookie of this.#cookiesOf(exchange)) {
-      setCookie(exchange, { name: cookie.name, value: '', maxAgeSeconds: 0 }, this.#proxyUrlOf(exchange));
-      ended = (await this.#query(cookie, 'end')) ?? ended;
-    }
+    const cookie = this.#cookieOf(exchange);
+    if (cookie === null) return null;
+    setCookie(exchange, { name: this.#cookieName(), value: '', maxAgeSeconds: 0 }, this.#proxyUrlOf(exchange));
+    const ended = await this.#query(cookie, 'end');
     return ended === null ? null : { principal: ended.principal, address: addressOf(exchange.request) };
   }
 
@@ -85,8 +82,8 @@ export class Sessions {
   }
 
   async userOfSession(exchange: Exchange): Promise<ConsoleUser | null> {
-    const [cookie] = this.#cookiesOf(exchange);
-    if (cookie === undefined) return null;
+    const cookie = this.#cookieOf(exchange);
+    if (cookie === null) return null;
     const state = await this.#query(cookie, 'use');
     if (state === null) return null;
     const { principal, tokenLifetimeMs, ended } = state;
@@ -121,21 +118,14 @@ export class Sessions {
     return certificate === undefined ? null : this.#host.userOfCertificate(certificate, addressOf(request));
   }
 
-  #cookiesOf({ request }: Exchange): SessionCookie[] {
-    const { shared, local } = this.#cookieNames();
-    return [shared, local].flatMap((name) => {
-      const [, brokerId, secret] = /^(\d{1,10})\.([\w-]{1,64})$/.exec(cookieOf(request, name) ?? '') ?? [];
-      return secret === undefined ? [] : [{ name, brokerId: Number(brokerId), secret }];
-    });
+  #cookieOf({ request }: Exchange): SessionCookie | null {
+    const [, brokerId, secret] = /^(\d{1,10})\.([\w-]{1,64})$/.exec(cookieOf(request, this.#cookieName()) ?? '') ?? [];
+    return secret === undefined ? null : { brokerId: Number(brokerId), secret };
   }
 
-  /**
-   * Browsers share cookies between all ports of a host, so the name identifies the cluster. Until the brokers can query each
-   * other's sessions, each of them needs a cookie of its own.
-   */
-  #cookieNames(): { readonly shared: string; readonly local: string } {
-    const shared = `jackdaw-${createHash('sha256').update(this.#host.clusterId()).digest('hex').slice(0, 8)}`;
-    return { shared, local: `${shared}-${this.#host.nodeId}` };
+  /** Browsers share cookies between all ports of a host, so the name identifies the cluster. */
+  #cookieName(): string {
+    return `jackdaw-${createHash('sha256').update(this.#host.clusterId()).digest('hex').slice(0, 8)}`;
   }
 
   #proxyUrlOf({ request: { headers } }: Exchange): URL | null {

@@ -25,7 +25,7 @@ export interface BrokerStats {
   readonly topics: readonly TopicStats[];
   readonly groups: readonly GroupStats[];
   readonly history: readonly HistoryStats[];
-  /** The progress of the share groups whose state the broker stores. Empty if the broker runs an older release. */
+  /** The progress of the share groups whose state the broker stores. */
   readonly shares?: readonly ShareGroupStats[];
   /** Present only if requested. */
   readonly sharePartitions?: readonly SharePartitionStats[];
@@ -34,7 +34,7 @@ export interface BrokerStats {
   readonly isChartAtLimit?: boolean;
   /** The URL of this broker's console, or empty if it has none. */
   readonly consoleUrl: string;
-  /** The broker's timeline events, if requested. Null if the broker does not support the request. */
+  /** The broker's timeline events, if requested. */
   readonly seen?: SeenStats | null;
   /** Used only on the wire: true if the lists continue in the next message. */
   readonly hasMore?: boolean;
@@ -88,7 +88,6 @@ export interface GroupStats {
     readonly offsets: readonly number[];
     /**
      * True if the group consumes every partition of the topic. A partition that is not listed here then has no committed offset.
-     * Brokers of older releases send false.
      */
     readonly isWhole: boolean;
   }[];

@@ -38,7 +38,6 @@ export function isPlaceholder(value: CommittedOffset | null): boolean {
 
 /** Returns a function that gives the `initialPartitionCount` for each offset of one commit request. */
 export function initialPartitionCounts(state: ShardState): (key: OffsetKey, topicId: string) => number {
-  if (state.addedPartitions() === 'untracked') return () => 0;
   const counts = new Map<string, number>();
   return (key, topicId) => {
     const previous = state.offsets.entry(key)?.latest;

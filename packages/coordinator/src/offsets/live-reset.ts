@@ -82,7 +82,6 @@ function planOf(state: ShardState, request: ResetLiveOffsetsRequest): Plan {
   const failed = (errorCode: ErrorCode, message: string): Plan => {
     return { group: undefined, targets: [], evicted: [], response: liveResetError(errorCode, message) };
   };
-  if (!state.supportsLiveResets()) return failed(ErrorCode.UNSUPPORTED_VERSION, 'a live reset needs jackdaw.version 6');
   const known = state.groups.peek(groupId);
   if (known?.type === 'share') return failed(ErrorCode.GROUP_ID_NOT_FOUND, `${groupId} is a share group`);
   if (known?.state === 'Dead') return failed(ErrorCode.COORDINATOR_NOT_AVAILABLE, `${groupId} is being deleted`);

@@ -37,7 +37,7 @@ export interface ResetFence {
   readonly isRead: boolean;
   /**
    * The half-open range of offsets that the reset has skipped. It is empty after a rewind, and once the owner has made progress.
-   * Below `jackdaw.version` 7 it starts at 0. A fence that 0.7.0 has stored has a range after a rewind too.
+   * In a fence that was stored below `jackdaw.version` 7 it starts at 0, and 0.7.0 stored a range after a rewind too.
    */
   readonly skippedFrom: number;
   readonly skippedTo: number;
@@ -45,7 +45,7 @@ export interface ResetFence {
   readonly resumeOffset: number;
   /**
    * The offset before a rewind, until the replay is confirmed. Commits from there on may come from records that the application
-   * had buffered. Otherwise 0, as it always is below `jackdaw.version` 7.
+   * had buffered. Otherwise 0, as in every fence that was stored below `jackdaw.version` 7.
    */
   readonly rewoundFrom: number;
   /** The member that committed last. It is not persisted, so after a failover, one more commit is needed to confirm progress. */

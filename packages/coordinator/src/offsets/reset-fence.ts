@@ -77,10 +77,10 @@ export function newFence(state: ShardState, previous: StoredOffset, offset: numb
   return {
     untilMs: state.wallMs + forMs,
     isRead: false,
-    skippedFrom: isSkip && state.supportsSkippedRanges() ? Math.max(0, oldOffset) : 0,
+    skippedFrom: isSkip ? Math.max(0, oldOffset) : 0,
     skippedTo: isSkip ? offset : 0,
     resumeOffset: isRewind ? offset : -1,
-    rewoundFrom: state.supportsSkippedRanges() ? rewoundFrom : 0,
+    rewoundFrom,
     resetAtMs: isOwnerConnected ? state.wallMs : Infinity,
   };
 }

@@ -100,7 +100,7 @@ function committerOf({ groupId, memberId }: TxnOffsetCommitRequest): Committer {
 
 /** Whether the group has members, but the commit does not say which of them it is for. */
 function namesNoMember(state: ShardState, { groupId, memberId }: TxnOffsetCommitRequest): boolean {
-  return memberId === '' && (state.groups.active(groupId)?.members.size ?? 0) > 0 && state.supportsLiveResets();
+  return memberId === '' && (state.groups.active(groupId)?.members.size ?? 0) > 0;
 }
 
 function valueOf(

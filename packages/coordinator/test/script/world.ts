@@ -6,7 +6,7 @@
  */
 import type { Limits } from '@jackdaw/base';
 import { utf8Decode } from '@jackdaw/base';
-import { errorName, type ErrorCode } from '@jackdaw/protocol';
+import { errorName, type ErrorCode, decodeWhole, encodeBody, offsetCommitValue, type OffsetCommitValue } from '@jackdaw/protocol';
 import {
   type AddedPartitionsMode,
   type ConsumerGroupConfig,
@@ -46,8 +46,6 @@ export interface Client {
 export class World {
   config: GroupConfig = { ...defaultGroupConfig };
   addedPartitions: AddedPartitionsMode = 'from-start';
-  supportsLiveResets = true;
-  supportsSkippedRanges = true;
   /** Added to the context of every request. */
   connection: Pick<RequestContext, 'connectedAtMs' | 'isSeek'> = {};
   limits: Limits | undefined;
@@ -94,8 +92,6 @@ export class World {
     this.#shard = new GroupShard({
       config: this.config,
       addedPartitions: () => this.addedPartitions,
-      supportsLiveResets: () => this.supportsLiveResets,
-      supportsSkippedRanges: () => this.supportsSkippedRanges,
       limits: this.limits,
       memory: this.memory,
       consumerConfigOf: () => this.consumerConfig,
@@ -108,6 +104,18 @@ export class World {
       onEvent: (event) => this.#onEvent(event),
     });
     return this.#shard;
+  }
+
+  /** Changes these fields in every offset record, to get what an earlier release has stored, and loads the log again. */
+  rewriteOffsets(fields: Partial<OffsetCommitValue>): void {
+    for (const [index, record] of this.log.entries()) {
+      const { key, value } = record;
+      if (value === null || Buffer.from(key).readInt16BE() !== offsetCommitValue.key) continue;
+      const version = Buffer.from(value).readInt16BE();
+      const body = { ...decodeWhole(offsetCommitValue, version, value.subarray(2)), ...fields };
+      this.log[index] = { ...record, value: Buffer.concat([value.subarray(0, 2), encodeBody(offsetCommitValue, version, body)]) };
+    }
+    this.start();
   }
 
   say(line: string): void {

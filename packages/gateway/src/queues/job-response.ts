@@ -82,10 +82,9 @@ class JobWriter {
   unsentOf({ offsets }: AcquiredJobs): LockUpdate[] {
     return offsets.flatMap((acquired): LockUpdate[] => {
       const outcome = this.#outcomes.get(acquired);
-      // The job is not at fault, so it returns at once. Where the attempt has to count, it does not make the job a dead letter.
+      // The job is not at fault, so it returns at once. If the leader counts the attempt, that does not make it a dead letter.
       if (outcome === undefined) {
-        const isPostponed = this.#call.host.supportsJobControl();
-        return [{ ...acquired, type: 'release', releaseDelayMs: 0, deliveryCountLimit: acquired.attempt + 1, isPostponed }];
+        return [{ ...acquired, type: 'release', releaseDelayMs: 0, deliveryCountLimit: acquired.attempt + 1, isPostponed: true }];
       }
       if (outcome.kind === 'unreadable') {
         return [{ ...acquired, ...this.#releaseSettings.get(acquired), type: 'release', errorMessage: outcome.errorMessage }];
@@ -130,10 +129,7 @@ class JobWriter {
     const policy = jobPolicyOf(headers);
     const settings = releaseSettingsOf(policy, attempt);
     this.#releaseSettings.set(acquired, settings);
-    // Brokers of release 0.5.0 reject a receipt with a deadline.
-    const { host } = this.#call;
-    const hasDeadline = policy.timeoutMs !== undefined && host.supportsJobControl();
-    const deadlineMs = hasDeadline ? Math.ceil(host.clock.wallMs() + policy.timeoutMs) : undefined;
+    const deadlineMs = policy.timeoutMs === undefined ? undefined : Math.ceil(this.#call.host.clock.wallMs() + policy.timeoutMs);
     const fields = JSON.stringify({
       id: jobIdOf(record, topicId),
       receipt: encodeReceipt({ memberId, topicId, partition, offset, deliveryCount, deadlineMs, ...settings }),

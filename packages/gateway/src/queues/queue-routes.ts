@@ -2,7 +2,7 @@
  * The `/queues` routes: add jobs, receive them with a long poll, and change the lock of each by its receipt. Any broker
  * serves any of these requests.
  */
-import { queueNames, UnsupportedError, type AcknowledgeType, type LockUpdate } from '@jackdaw/client';
+import { queueNames, type AcknowledgeType, type LockUpdate } from '@jackdaw/client';
 import { ApiError, badRequest, expectOnly, textOf, wholeIn, type Fields, type TopicState } from '@jackdaw/http';
 import { maxRequestedLockMs } from '@jackdaw/protocol';
 import { expectGroupRead, expectTopicAcl } from '../http/authorization.ts';
@@ -39,7 +39,6 @@ export const queueRoutes: readonly Route[] = [
 
 async function add(call: Call): Promise<RouteResponse> {
   expectTopicAcl(call, 'WRITE', call.parameters['topic'] ?? '');
-  if (!call.host.supportsJobFeatures()) throw needsLevel('queues over HTTP', 4);
   return addJob(call, (await topicOf(call)).name);
 }
 
@@ -83,7 +82,6 @@ async function updateJob(
   const { name: topic, id, partitions } = await queueOf(call);
   if (topicId !== id) throw badRequest(`the receipt is not from the queue ${topic}; send it to the queue that delivered the job`);
   if (!partitions.has(partition)) throw noPartition(String(partition), partitions.size);
-  if (isPostponed && !call.host.supportsJobControl()) throw needsLevel('postponed jobs', 5);
   const where = `the job at offset ${job.offset} of ${topic}-${partition}`;
   if (action === 'renew' && call.host.clock.wallMs() >= deadlineMs) {
     throw new RestError(restCodes.jobLockLost, `${where} has exceeded its timeout_ms; stop working on it, and release it`);
@@ -101,9 +99,8 @@ async function updateJob(
   return ok({ lock_ms: lockMs ?? lockTimeoutMs });
 }
 
-/** A leader of 0.5.0 grants only the queue's lock duration, which the response then reports. */
-function requestedLockMs({ query, host }: Call): number | undefined {
-  if (!query.has('lock_ms') || !host.supportsJobControl()) return undefined;
+function requestedLockMs({ query }: Call): number | undefined {
+  if (!query.has('lock_ms')) return undefined;
   return Math.min(maxRequestedLockMs, wholeIn(query, 'lock_ms', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: 1 }));
 }
 
@@ -115,10 +112,6 @@ function withLock({ host, withClient }: Call, jobs: AcquiredJobs, lockMs: number
     () => ({ ...jobs, lockTimeoutMs: lockMs }),
     () => jobs,
   );
-}
-
-function needsLevel(what: string, level: number): Error {
-  return new UnsupportedError(`${what} need the feature level jackdaw.version ${level}; run: jackdaw cluster features upgrade`);
 }
 
 function failureIn(fields: Fields): Pick<LockUpdate, 'releaseDelayMs' | 'errorMessage'> {
@@ -134,7 +127,6 @@ function failureIn(fields: Fields): Pick<LockUpdate, 'releaseDelayMs' | 'errorMe
 /** Returns the queue's job topic, after checking that the caller may work on it. */
 async function queueOf(call: Call): Promise<TopicState> {
   expectWorkerAcls(call);
-  if (!call.host.supportsJobFeatures()) throw needsLevel('queues over HTTP', 4);
   return topicOf(call);
 }
 

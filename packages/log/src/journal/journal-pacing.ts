@@ -9,12 +9,10 @@
 /** The limits on the size of one journal file. */
 export const journalFileLimits = {
   minBytes: 32 << 20,
-  /** Release 0.5.0 reads both files into memory, and must be able to do so within 1 GiB after a rollback. */
-  maxCompatibleBytes: 128 << 20,
   maxBytes: 512 << 20,
 } as const;
 
-/** A smaller entry counts as this size. That limits the number of entries, for each of which 0.5.0 keeps several objects. */
+/** A smaller entry counts as this size. That limits the number of entries that a recovery has to replay. */
 export const minEntryBytes = 512;
 
 /** The journal space per log, and so the average amount of data that one settling fsync covers. */
@@ -34,8 +32,8 @@ export type SettlingPace =
   /** The disk cannot keep up. Appends wait for a few logs to settle now, rather than for all of them when the file is full. */
   | 'overloaded';
 
-export function maxFileBytesOn(diskBytes: number, limitBytes: number): number {
-  return Math.min(limitBytes, Math.max(journalFileLimits.minBytes, diskBytes * maxShareOfDisk));
+export function maxFileBytesOn(diskBytes: number): number {
+  return Math.min(journalFileLimits.maxBytes, Math.max(journalFileLimits.minBytes, diskBytes * maxShareOfDisk));
 }
 
 /** The size at which the journal switches files. While the other file is unsettled, the current one grows up to `maxBytes`. */

@@ -19,14 +19,7 @@ import {
   sizeOfEntry,
   type EntryToWrite,
 } from './journal-frames.ts';
-import {
-  journalFileLimits,
-  maxFileBytesOn,
-  minEntryBytes,
-  settlingPace,
-  targetFileBytes,
-  type SettlingPace,
-} from './journal-pacing.ts';
+import { maxFileBytesOn, minEntryBytes, settlingPace, targetFileBytes, type SettlingPace } from './journal-pacing.ts';
 
 /** The unsynced tail of a log, about to be journaled. */
 export interface JournalTail extends EntryToWrite {
@@ -92,7 +85,6 @@ const pauseAfterFull = 1_000;
 
 export class SyncJournal<Log extends Journaled> {
   readonly #options: SyncJournalOptions;
-  #limitBytes: number = journalFileLimits.maxCompatibleBytes;
   #diskBytes = Number.POSITIVE_INFINITY;
   readonly #files: readonly [JournalFile<Log>, JournalFile<Log>];
   #current: JournalFile<Log>;
@@ -135,13 +127,8 @@ export class SyncJournal<Log extends Journaled> {
     this.#state = 'new';
   }
 
-  /** Sets whether the files may grow beyond the size that is safe for a rollback to release 0.5.0. */
-  allowLargeFiles(isAllowed: boolean): void {
-    this.#limitBytes = isAllowed ? journalFileLimits.maxBytes : journalFileLimits.maxCompatibleBytes;
-  }
-
   get #maxFileBytes(): number {
-    return this.#options.maxFileBytes ?? maxFileBytesOn(this.#diskBytes, this.#limitBytes);
+    return this.#options.maxFileBytes ?? maxFileBytesOn(this.#diskBytes);
   }
 
   /** Set while the journal creates its files or syncs a frame. No round can begin until it resolves. */

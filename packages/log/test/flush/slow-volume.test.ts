@@ -107,6 +107,6 @@ test('logs that reach segment.ms together take turns to roll, for at most 1 % of
 });
 
 test('a journal file grows with the number of logs, up to its limit and a share of the disk', () => {
-  const sizeMib = (logs: number, diskGib: number) => targetFileBytes(logs, maxFileBytesOn(diskGib * 2 ** 30, 512 << 20)) >> 20;
+  const sizeMib = (logs: number, diskGib: number) => targetFileBytes(logs, maxFileBytesOn(diskGib * 2 ** 30)) >> 20;
   assert.deepEqual([sizeMib(12, 100), sizeMib(1_000, 100), sizeMib(10_000, 100), sizeMib(10_000, 4)], [32, 250, 512, 81]);
 });

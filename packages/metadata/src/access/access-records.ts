@@ -1,7 +1,5 @@
 /**
  * Metadata records for ACLs, SCRAM users, delegation tokens and quotas.
- *
- * They require `jackdaw.version` 1, because a 0.1.0 broker stops when it reads one (F15).
  */
 
 import type { RecordOf } from '../records.ts';

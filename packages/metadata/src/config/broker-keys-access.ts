@@ -53,7 +53,7 @@ jackdaw.audit.log.enable boolean true - ro low
 jackdaw.audit.retention.ms long 31536000000 >=-1 ro low
   Retention of the audit topic. -1 means unlimited.
 jackdaw.audit.topic.enable boolean false - ro medium
-  Whether audit events are also written to the topic __jackdaw_audit. Requires jackdaw.version 5.
+  Whether audit events are also written to the topic __jackdaw_audit.
 `;
 
 const quotas = `

@@ -50,8 +50,7 @@ log.cleaner.min.cleanable.ratio double 0.5 0..1 cluster medium
 log.cleaner.min.compaction.lag.ms long 0 >=0 cluster medium
   Default for the topic config min.compaction.lag.ms.
 jackdaw.protected.default boolean false - cluster high
-  Default for the topic config jackdaw.protected. Kafka Streams can still purge its repartition topics. Requires
-  jackdaw.version 5.
+  Default for the topic config jackdaw.protected. Kafka Streams can still purge its repartition topics.
 log.cleanup.policy list delete [compact,delete] cluster medium
   Default for the topic config cleanup.policy.
 log.dir list ./data - ro high

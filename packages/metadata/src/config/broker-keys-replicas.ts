@@ -30,7 +30,7 @@ jackdaw.disabled.client.workarounds list '' [${workaroundNames.join(',')}] clust
 const sidelining = `
 jackdaw.sideline.enable boolean true - cluster high
   Whether the controller sidelines a broker that holds up writes: it moves the broker's leaderships and takes it out of the ISRs
-  that can spare it. Setting this to false readmits such brokers. Requires jackdaw.version 5.
+  that can spare it. Setting this to false readmits such brokers.
 jackdaw.sideline.lag.ms int 250 >=10 cluster medium
   How much later than the other replicas a broker may keep storing writes before it is sidelined. If its fsyncs are the cause, the
   limit is 40% of this. Raise it above the round-trip time of a distant broker.

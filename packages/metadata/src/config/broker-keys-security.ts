@@ -116,7 +116,7 @@ jackdaw.plaintext.brokers.allowed boolean false - ro medium
   Whether a broker with inter-broker TLS also communicates with brokers that do not use TLS. Set it only while migrating a
   running cluster to TLS.
 jackdaw.sasl.oauthbearer.groups.claim.name string null - ro medium
-  The token claim, or dotted path, that lists the user's groups for Group: ACLs. Requires jackdaw.version 5.
+  The token claim, or dotted path, that lists the user's groups for Group: ACLs.
 jackdaw.sasl.oauthbearer.groups.claim.required boolean false - ro medium
   Whether to reject a token that lacks the groups claim. Otherwise its user has no groups, and no DENY for a group applies.
 jackdaw.sasl.oauthbearer.groups.claim.delimiter string none {none,comma,semicolon,space} ro low

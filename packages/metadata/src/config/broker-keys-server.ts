@@ -186,7 +186,7 @@ offsets.load.buffer.size int 5242880 >=1 ro high
   Read size, in bytes, when a coordinator loads a partition of __consumer_offsets.
 jackdaw.group.added.partitions.from.start boolean true - cluster medium
   Whether a group that has committed offsets for a topic reads the partitions that are added later from their start. If false,
-  auto.offset.reset applies to them, as in Kafka, and latest skips their first records. Takes effect at jackdaw.version 5.
+  auto.offset.reset applies to them, as in Kafka, and latest skips their first records.
 offsets.retention.check.interval.ms long 600000 >=1 ro high
   How often expired offsets are removed.
 offsets.retention.minutes int 10080 >=1 ro high
@@ -301,7 +301,7 @@ jackdaw.instance int 1 >=1 ro low
   keeps the number of replication streams low. Brokers with equal numbers on one machine are ordered by node.id.
 jackdaw.machine string null @machine ro medium
   Name of the machine that this broker runs on. Defaults to the host name, so set it if a machine runs several containers.
-  Replicas are spread over racks and then over machines. Takes effect at jackdaw.version 3.
+  Replicas are spread over racks and then over machines.
 jackdaw.ready.settled.timeout.ms int 0 >=0 ro medium
   How long /health/ready waits after startup for /health/settled to succeed. This keeps an orchestrator from restarting the next
   broker too early. If no broker is ready, one that has caught up stops waiting. 0 disables the wait.

@@ -22,7 +22,7 @@ mirror.state string running {paused,running} cluster medium
 prefix string '' - cluster medium
   Prefix for the names of the copied topics.
 promotion.idle.ms int 5000 0..3600000 cluster medium
-  How long a source topic must go without writes before it is promoted. Requires jackdaw.version 3.
+  How long a source topic must go without writes before it is promoted.
 quota.sync.enable boolean false - cluster medium
   Whether the source cluster's client quotas are copied.
 refresh.interval.ms int 10000 100..3600000 cluster medium

@@ -8,7 +8,7 @@ export const protectedDefaultKey = 'jackdaw.protected.default';
 const topicKeys = `
 ${protectedKey} boolean false - cluster high
   Whether brokers reject the topic's deletion, DeleteRecords, shorter retention and another cleanup policy, until a separate
-  request sets this to false. Requires jackdaw.version 5.
+  request sets this to false.
 `;
 
 /** DescribeConfigs lists this only if it is set, on the topic or as a default. */

@@ -5,11 +5,9 @@ import { readKeyTable } from './key-table.ts';
 
 const topicKeys = `
 ${promotedFromKey} string null - cluster low
-  The topics that a mirror copied this job topic or dead-letter topic from, which the controller sets at the promotion. Requires
-  jackdaw.version 6.
+  The topics that a mirror copied this job topic or dead-letter topic from, which the controller sets at the promotion.
 ${queueRoleKey} string null {jobs,schedule,dead-letters,redrive-log} cluster low
-  The topic's role in a job queue, which the controller sets. With jobs, retention.ms keeps the unfinished jobs. Requires
-  jackdaw.version 6.
+  The topic's role in a job queue, which the controller sets. With jobs, retention.ms keeps the unfinished jobs.
 `;
 
 /** DescribeConfigs lists these only if they are set. */
@@ -24,8 +22,7 @@ export const queueKeys = readKeyTable(topicKeys, {
 
 const revisionKey = `
 ${queueRevisionKey} int 0 >=0 cluster low
-  The revision of the job queue's declaration that was last applied. It can be raised or deleted, but not lowered. Requires
-  jackdaw.version 7.
+  The revision of the job queue's declaration that was last applied. It can be raised or deleted, but not lowered.
 `;
 
 /** Both topics and groups have this config. */

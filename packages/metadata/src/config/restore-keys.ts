@@ -6,7 +6,7 @@ export const restoreIncompleteKey = 'jackdaw.restore.incomplete';
 
 const topicKeys = `
 ${restoreIncompleteKey} boolean false - cluster low
-  Set by jackdaw restore --topic until all records are back. Consumers get no records meanwhile. Requires jackdaw.version 3.
+  Set by jackdaw restore --topic until all records are back. Consumers get no records meanwhile.
 `;
 
 /** DescribeConfigs lists this only if it is set. */

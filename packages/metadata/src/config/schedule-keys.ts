@@ -119,25 +119,6 @@ function destinationProblem(destination: string, topicName: string): ValidationE
   return isInternalTopic(destination) ? 'it is an internal topic' : invalidTopicName(destination);
 }
 
-/**
- * Returns the value to store for a topic config. Release 0.3.0 reads a retry delay only as a whole number with one unit, and
- * skips any other, so `PT5M` is stored as `5m`. Invalid values are left for validation to report.
- */
-export function storedTopicConfigValue(name: string, value: string): string {
-  if (name !== 'jackdaw.retry.delays') return value;
-  const texts = value.split(',');
-  return delaysProblem(texts.map((text) => text.trim())) === null ? texts.map(storedDelay).join(',') : value;
-}
-
-const storedUnitsMs = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 };
-
-function storedDelay(text: string): string {
-  const delayMs = durationMs(text);
-  if (delayMs === null || /^\d{1,13}(?:ms|s|m|h|d)?$/.test(text.trim())) return text;
-  const [unit, unitMs] = Object.entries(storedUnitsMs).find(([, ms]) => delayMs >= ms && delayMs % ms === 0) ?? ['ms', 1];
-  return `${delayMs / unitMs}${unit}`;
-}
-
 function delaysProblem(value: ConfigValue): ValidationError | null {
   const texts: readonly string[] = Array.isArray(value) ? value : [];
   if (texts.length > maxDelays) return `too many delays: ${texts.length} (the maximum is ${maxDelays})`;

@@ -160,7 +160,7 @@ remote.log.copy.disable boolean false - cluster medium
 remote.log.delete.on.disable boolean false - cluster medium
   Must be true to turn remote.storage.enable off, which deletes the records that are only in the object store.
 remote.storage.enable boolean false - cluster medium
-  Whether the topic's older records move to the object store (tiered storage). Requires jackdaw.version 3.
+  Whether the topic's older records move to the object store (tiered storage).
 `;
 
 const strategies = 'io.confluent.kafka.serializers.subject.';
@@ -174,7 +174,7 @@ confluent.key.subject.name.strategy string ${strategies}TopicNameStrategy ${stra
   Determines the topic's subjects for confluent.key.schema.validation.
 ${schemaContextKey} string default @schema-context cluster medium
   The schema registry context of the topic's schemas, for validation, the gateway, the console and the CLI. By default, the
-  topic's subjects are searched in all contexts. Requires jackdaw.version 3.
+  topic's subjects are searched in all contexts.
 confluent.value.schema.validation boolean false - cluster medium
   Whether to reject records (INVALID_RECORD) whose value does not reference a schema registered for the topic. Null values are
   accepted.
@@ -191,10 +191,10 @@ preallocate boolean false - cluster medium
 
 const delivery = `
 jackdaw.dedup.until.finished boolean false - cluster medium
-  Whether a queue's job or schedule topic also rejects the id of an unfinished job after the window. Requires jackdaw.version 5.
+  Whether a queue's job or schedule topic also rejects the id of an unfinished job after the window.
 jackdaw.dedup.window.ms long 0 0..31536000000 cluster medium
   How long a partition rejects records that repeat a jackdaw-dedup-id header. A new leader reads the ids from its local log, so
-  keep the records at least this long. Requires jackdaw.version 4.
+  keep the records at least this long.
 jackdaw.delivery.delay.ms long 0 0..31536000000 cluster medium
   Minimum age of a record before consumers can fetch it. Requires message.timestamp.type=LogAppendTime and a retention longer
   than the delay.

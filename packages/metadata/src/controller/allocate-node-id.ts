@@ -7,7 +7,6 @@
 
 import type { AllocateNodeIdRequest, AllocateNodeIdResponseDraft } from '@jackdaw/protocol';
 import { maxOf, type NodeId } from '@jackdaw/base';
-import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { configResourceTypes, nextNodeIdConfig } from '../records.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
@@ -24,10 +23,6 @@ export function allocateNodeId(
   context: ControllerContext,
 ): OperationResult<Response> {
   const decision = new Decision(image, context);
-  if (jackdawLevel(image) === jackdawLevels.none) {
-    const message = `Automatic node IDs require ${jackdawVersionFeature} 1, but the cluster is at level 0. Set node.id.`;
-    return decision.result(failedAllocateNodeId(apiError('UNSUPPORTED_VERSION', message)));
-  }
   const nodeId = Math.max(image.nextNodeId, 1 + highestId(image, request.takenIds));
   if (nodeId > maxNodeId) {
     const message = `No node ID is available above the highest one in use, ${nodeId - 1}. Set node.id.`;

@@ -11,9 +11,9 @@ import type { ConfigKey } from '../config/config-key.ts';
 import type { ConfigView } from '../config/config-view.ts';
 import { checkGroupLimits } from '../config/group-config.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from '../config/group-keys.ts';
-import { mirrorConfigKeys, mirrorDestinationKeys, promotionIdleKey, transmittedMirrorSecrets } from '../config/mirror-keys.ts';
+import { mirrorConfigKeys, mirrorDestinationKeys, transmittedMirrorSecrets } from '../config/mirror-keys.ts';
 import { maxConfigValueLength } from '../config/parse-value.ts';
-import { protectedDefaultKey, protectedKey } from '../config/protection-keys.ts';
+import { protectedDefaultKey } from '../config/protection-keys.ts';
 import { isScheduleKey, unworkableScheduleProblem } from '../config/schedule-keys.ts';
 import { topicConfigKeys } from '../config/topic-keys.ts';
 import {
@@ -24,18 +24,9 @@ import {
   validateTopicConfigs,
 } from '../config/validate.ts';
 import { validateBrokerConfigChange } from '../config/validate-broker.ts';
-import {
-  jackdawLevel,
-  jackdawLevels,
-  jackdawVersionFeature,
-  supportsJobControl,
-  supportsJobFeatures,
-  supportsTopicConfig,
-  topicConfigLevel,
-} from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
-import { describedOverrides, hasMirrorRecords } from '../mirrors/mirror-configs.ts';
+import { describedOverrides } from '../mirrors/mirror-configs.ts';
 import { clusterIdConfig, tierFolderConfig, configResourceTypes, type ClearElrRecord, type MetadataRecord } from '../records.ts';
 import { invalidTopicName } from '../topic-name.ts';
 import { apiError, type ApiError } from './api-error.ts';
@@ -44,7 +35,7 @@ import type { ControllerContext } from './operation.ts';
 import { checkTierConfigs } from './tiers.ts';
 
 const minIsrConfig = 'min.insync.replicas';
-const featureGatedConfigs: ReadonlySet<string> = new Set(['mirror.name', 'jackdaw.delivery.delay.ms']);
+
 /** A proposed change to one resource's configs. */
 export interface ConfigChangeSet extends ConfigResource {
   /** All overrides after the change. */
@@ -71,9 +62,7 @@ export function checkConfigChange(image: MetadataImage, proposed: ConfigChangeSe
       return checkSubscription(change);
     case configResourceTypes.group:
       if (change.resourceName === '') return apiError('INVALID_REQUEST', 'Default group resources are not allowed.');
-      return (
-        checkEach(change.overrides, validateGroupConfig) ?? checkGroupLevel(image, change) ?? checkLimits(image, change, context)
-      );
+      return checkEach(change.overrides, validateGroupConfig) ?? checkLimits(image, change, context);
     case configResourceTypes.mirror:
       return checkMirror(image, change);
     default:
@@ -95,25 +84,7 @@ function withoutIgnoredOverrides(change: ConfigChangeSet): ConfigChangeSet {
   return { ...change, overrides: new Map(kept) };
 }
 
-/** An older broker would ignore these configs, and deliver records out of order, too fast or too often. */
-function checkGroupLevel(image: MetadataImage, { overrides }: ConfigChangeSet): ApiError | null {
-  if (overrides.has(queueRevisionKey) && jackdawLevel(image) < jackdawLevels.since080)
-    return featureLevelError(queueRevisionKey, jackdawLevels.since080);
-  const isSingleAttempt = Number(overrides.get('share.delivery.count.limit')) === 1;
-  const newer = isSingleAttempt
-    ? 'share.delivery.count.limit=1'
-    : [...overrides.keys()].find((one) => one.startsWith('share.delivery.rate.'));
-  if (newer !== undefined && !supportsJobControl(image)) return featureLevelError(newer, jackdawLevels.since060);
-  const name = ['share.delivery.order', 'share.delivery.paused'].find((one) => overrides.has(one));
-  return name === undefined || supportsJobFeatures(image) ? null : featureLevelError(name, jackdawLevels.since050);
-}
-
 export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {
-  // An older broker would ignore these configs, and so accept writes to a mirrored topic or deliver records early or never.
-  const gatedConfig = [...overrides.keys()].find((name) => featureGatedConfigs.has(name) || isScheduleKey(name));
-  if (gatedConfig !== undefined && jackdawLevel(image) < jackdawLevels.guarded) return featureLevelError(gatedConfig);
-  const newConfig = [...overrides.keys()].find((name) => !supportsTopicConfig(image, name));
-  if (newConfig !== undefined) return featureLevelError(newConfig, topicConfigLevel(newConfig));
   const message = validateTopicConfigs(overrides);
   return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
 }
@@ -244,7 +215,6 @@ function checkBrokerResource(
     if (message !== null) return apiError('INVALID_REQUEST', message);
     if (name !== protectedDefaultKey || value === null) continue;
     if (scope === 'broker') return apiError('INVALID_REQUEST', `${name} can be set only as the default of all brokers.`);
-    if (!supportsTopicConfig(image, protectedKey)) return featureLevelError(name, topicConfigLevel(protectedKey));
   }
   return null;
 }
@@ -266,7 +236,6 @@ function checkSubscription({ resourceName, overrides }: ConfigChangeSet): ApiErr
 /** Removing all of a mirror's configs deletes it, which is allowed only if it has no topics left. */
 function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | null {
   const { resourceName, overrides } = change;
-  if (jackdawLevel(image) < jackdawLevels.guarded) return featureLevelError('A mirror');
   if (!/^[A-Za-z0-9][\w.-]{0,99}$/.test(resourceName)) {
     return apiError('INVALID_REQUEST', `Invalid mirror name '${resourceName}': use up to 100 letters, digits, '.', '_' and '-'.`);
   }
@@ -274,8 +243,6 @@ function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | 
   if ((overrides.get('bootstrap.servers') ?? '') === '') {
     return apiError('INVALID_CONFIG', `Mirror ${resourceName} requires bootstrap.servers, the address of the source cluster.`);
   }
-  if (overrides.has(promotionIdleKey) && !hasMirrorRecords(image))
-    return featureLevelError(promotionIdleKey, jackdawLevels.since040);
   return checkEach(overrides, validateMirrorConfig) ?? checkStoredSecrets(image, change);
 }
 
@@ -290,10 +257,6 @@ function checkStoredSecrets(image: MetadataImage, { resourceName, overrides, cha
   if (changed === undefined || kept.length === 0) return null;
   const reason = `A change of ${changed} affects who receives the stored credentials of mirror ${resourceName}`;
   return apiError('INVALID_CONFIG', `${reason}: set or delete ${kept.join(' and ')} in the same request.`);
-}
-
-function featureLevelError(what: string, level: number = jackdawLevels.guarded): ApiError {
-  return apiError('UNSUPPORTED_VERSION', `${what} needs the feature level ${jackdawVersionFeature} ${level}.`);
 }
 
 function checkLimits(image: MetadataImage, change: ConfigChangeSet, context: ControllerContext): ApiError | null {

@@ -15,9 +15,8 @@ import type {
 import { protectedDefaultKey, protectedKey } from '../config/protection-keys.ts';
 import { isQueueMark } from '../config/queue-keys.ts';
 import { withChanges } from '../config/retention.ts';
-import { storedTopicConfigValue } from '../config/schedule-keys.ts';
 import { isTrue } from '../config/validate-tier.ts';
-import { jackdawLevel, jackdawLevels } from '../features.ts';
+import { supportsAnyNegativeRetention } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { configKey, type ConfigResource } from '../image-parts.ts';
 import { describedOverrides } from '../mirrors/mirror-configs.ts';
@@ -191,11 +190,9 @@ function alteredValue(
 
 function storedValue(image: MetadataImage, resourceType: number, name: string, value: string | null): string | null {
   if (value === null) return null;
-  if (resourceType === configResourceTypes.topic) return storedTopicConfigValue(name, value);
-  // Every negative retention time means no limit, but one below −1 crashes a broker of release 0.8.0.
   const isUnlimited =
     resourceType === configResourceTypes.broker && name === 'log.retention.ms' && /^-0*[1-9]\d*$/.test(value.trim());
-  return isUnlimited && jackdawLevel(image) < jackdawLevels.since090 ? '-1' : value;
+  return isUnlimited && !supportsAnyNegativeRetention(image) ? '-1' : value;
 }
 
 function alteredList(items: readonly string[], given: readonly string[], isAppending: boolean): readonly string[] {

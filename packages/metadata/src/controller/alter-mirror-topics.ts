@@ -1,5 +1,5 @@
 /**
- * AlterMirrorTopics (Jackdaw-specific): moves mirrored topics through the states of a promotion. Requires `jackdaw.version` 3.
+ * AlterMirrorTopics (Jackdaw-specific): moves mirrored topics through the states of a promotion.
  */
 import { pushAll } from '@jackdaw/base';
 import {
@@ -8,9 +8,7 @@ import {
   type AlterMirrorTopicsResponseDraft,
   type MirrorAction,
 } from '@jackdaw/protocol';
-import { jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
-import { hasMirrorRecords } from '../mirrors/mirror-configs.ts';
 import { mirrorTopicRecordOf, type MirrorTopic } from '../mirrors/mirror-image.ts';
 import { nextMirrorState } from '../mirrors/mirror-transitions.ts';
 import { promotedFromRecords } from '../queues.ts';
@@ -31,10 +29,6 @@ export function alterMirrorTopics(
     response: failedAlterMirrorTopics(error, request),
     events: [],
   });
-  if (!hasMirrorRecords(image)) {
-    const level = `${jackdawVersionFeature} ${jackdawLevels.since040}`;
-    return rejected(apiError('UNSUPPORTED_VERSION', `This operation requires feature level ${level}.`));
-  }
   const action = (Object.keys(mirrorActions) as MirrorAction[]).find((name) => mirrorActions[name] === request.action);
   if (action === undefined) return rejected(apiError('INVALID_REQUEST', `Unknown mirror action ${request.action}.`));
   if (new Set(request.topics.map(({ name }) => name)).size < request.topics.length) {

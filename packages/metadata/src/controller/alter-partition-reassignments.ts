@@ -9,7 +9,6 @@
 import { sometimes } from '@jackdaw/base';
 import type { AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponseDraft } from '@jackdaw/protocol';
 import { isAuditTopic } from '../audit-topic.ts';
-import { jackdawLevels } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
 import { isReassigning, type PartitionRegistration } from '../partition-registration.ts';
@@ -94,8 +93,7 @@ export function move(decision: Decision, { topic, partitionId, before }: Moved, 
   if (isReassigning(before)) sometimes('controller: a reassignment replaces another');
   if (addingReplicas.length > 0) sometimes('controller: partition begins to move');
   const replicas = [...requested, ...removingReplicas];
-  const originalReplicas =
-    decision.level >= jackdawLevels.guarded && !isReassigning(before) ? before.replicas : before.originalReplicas;
+  const originalReplicas = isReassigning(before) ? before.originalReplicas : before.replicas;
   decision.changePartition(topic, partitionId, { replicas, removingReplicas, addingReplicas, originalReplicas });
 }
 
@@ -118,7 +116,7 @@ function cancelReassignment(decision: Decision, { topic, partitionId, before }: 
 }
 
 /**
- * Returns the replicas from before the reassignment. Kafka, and clusters at an older feature level, do not record their order,
+ * Returns the replicas from before the reassignment. Kafka and release 0.2.0 do not record their order,
  * so they use the reassignment's order, which may change the preferred leader.
  */
 function replicasBefore({ replicas, addingReplicas, originalReplicas: known }: PartitionRegistration): readonly number[] {

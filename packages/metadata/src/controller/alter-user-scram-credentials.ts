@@ -8,7 +8,6 @@
 import type { AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponseDraft } from '@jackdaw/protocol';
 import { scramMechanisms, type AccessRecord } from '../access/access-records.ts';
 import { firstUsersEndRecord } from '../access/first-users.ts';
-import { jackdawLevel, jackdawLevels } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { MetadataRecord } from '../records.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
@@ -51,7 +50,7 @@ export function alterUserScramCredentials(
 
 /** Whether bootstrap users can still be imported, which could recreate a deleted user. */
 function hasFirstUsers(image: MetadataImage): boolean {
-  return jackdawLevel(image) >= jackdawLevels.guarded && image.firstUsersEnd !== 0;
+  return image.firstUsersEnd !== 0;
 }
 
 export function failedAlterUserScramCredentials(error: ApiError, { deletions, upsertions }: Request): Response {

@@ -11,7 +11,6 @@ import { driftedBrokers } from '../balance/drift.ts';
 import type { PlannedMove } from '../balance/layout.ts';
 import { planInSteps } from '../balance/plan-moves.ts';
 import type { Steps } from '../steps.ts';
-import { jackdawLevel, jackdawLevels } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { move as beginMove } from './alter-partition-reassignments.ts';
 import {
@@ -77,7 +76,6 @@ export class Balancer {
     const { nowMs } = context;
     const decision = new Decision(image, context);
     this.#dueMs = nowMs + idleIntervalMs;
-    if (jackdawLevel(image) < jackdawLevels.elasticAndSecure) return decision.result(null);
     const settings = balanceSettings(decision.view);
     if (context.successors.takeHadFarBehind()) completePostponedReassignments(image, decision);
     this.#ongoing.settle(image, decision);

@@ -8,7 +8,6 @@
 
 import { expectDefined, sometimes } from '@jackdaw/base';
 import type { BrokerHeartbeatRequest, BrokerHeartbeatResponseDraft } from '@jackdaw/protocol';
-import { supportsMachines } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { BrokerRegistration } from '../image-parts.ts';
 import { brokerRegistrationChange } from '../records.ts';
@@ -63,7 +62,6 @@ export function brokerHeartbeat(
   }
   handleOfflineDirectories(image, decision, { broker, offline: request.offlineLogDirs });
   updateCordonedDirectories(decision, { broker, cordoned: request.cordonedLogDirs });
-  if (supportsMachines(image)) recordMissingMachine(decision, broker, request);
   const wantsLogPositions = context.crashElections.positionsNeededFrom(brokerId);
   const unreachedBy = context.reachability.awaitedBy(image, brokerId, context.heartbeats);
   return decision.result({
@@ -170,19 +168,6 @@ function lowestActiveIndex(image: MetadataImage, context: ControllerContext): nu
     if (image.isAdmittedBroker(brokerId)) lowest = Math.min(lowest, context.heartbeats.metadataIndexOf(brokerId));
   }
   return lowest;
-}
-
-/**
- * Adds the machine and instance number from a heartbeat to a registration that lacks them because it predates `jackdaw.version`
- * 3. Raising the feature level then needs no broker restart.
- */
-function recordMissingMachine(
-  decision: Decision,
-  broker: BrokerRegistration,
-  { machine, instance }: BrokerHeartbeatRequest,
-): void {
-  if (broker.machine !== null || machine === null) return;
-  decision.push(brokerRegistrationChange(broker.brokerId, broker.brokerEpoch, { machine, instance }));
 }
 
 function updateCordonedDirectories(

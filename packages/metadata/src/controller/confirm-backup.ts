@@ -5,9 +5,8 @@
  * would continue its predecessor's backup, and delete it once the window had passed.
  */
 import type { ConfirmBackupRequest, ConfirmBackupResponseDraft } from '@jackdaw/protocol';
-import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
-import { apiError, noError, type ApiError } from './api-error.ts';
+import { noError, type ApiError } from './api-error.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 export function confirmBackup(
@@ -15,10 +14,6 @@ export function confirmBackup(
   { proposedId, pointSequence }: ConfirmBackupRequest,
   { nextIndex }: ControllerContext,
 ): OperationResult<ConfirmBackupResponseDraft> {
-  if (jackdawLevel(image) < jackdawLevels.since040) {
-    const message = `Backup requires feature level ${jackdawVersionFeature} ${jackdawLevels.since040}.`;
-    return { records: [], response: failedConfirmBackup(apiError('UNSUPPORTED_VERSION', message)), events: [] };
-  }
   // Never lower the restore point sequence number, because the request may come from a former backup leader that is behind. The
   // exception is 1, which means that the backup starts over in an empty store.
   const latest = pointSequence === 1 ? 1 : Math.max(pointSequence, image.backupSequence);

@@ -99,7 +99,6 @@ export class CrashElections {
   /** The partitions whose log positions the broker should send with its next heartbeat. */
   positionsNeededFrom(brokerId: NodeId): PartitionId[] {
     const needed: PartitionId[] = [];
-    if (this.#has(brokerId, 'reportsLogs') === false) return needed;
     for (const [key, pending] of this.#pending) {
       const { topicId, partition, leaderEpoch } = pending;
       const registration = this.#image.partition(topicId, partition);
@@ -176,7 +175,6 @@ export class CrashElections {
   /** Returns the replica to elect, or `noLeader` if the election has to wait. */
   chooseLeader(election: CrashElection): NodeId {
     const { candidate, registration, mayLead, nowMs } = election;
-    if (this.#has(candidate, 'reportsLogs') === false) return candidate;
     const hasJustRestarted = this.#has(candidate, 'justRestarted') ?? true;
     const isTrusted = election.isEligible && !hasJustRestarted && this.#has(candidate, 'hasRecreatedLogs') !== true;
     if (isTrusted && !this.#isComparing(election)) return candidate;
@@ -224,7 +222,7 @@ export class CrashElections {
   /** Whether an election that is past its deadline must keep waiting, because some of the `missing` replicas are running. */
   #awaitsSlowReplicas(election: CrashElection, missing: readonly NodeId[]): boolean {
     if (election.wait !== 'unlimited') return false;
-    const slow = missing.filter((id) => this.#isRunning(id) && this.#has(id, 'reportsLogs') === true);
+    const slow = missing.filter((id) => this.#isRunning(id) && this.#flagsOf(id) !== null);
     this.#reportBlocked(election, slow, 'election-delayed');
     return slow.length > 0;
   }
@@ -271,11 +269,11 @@ export class CrashElections {
   }
 
   /**
-   * Whether the broker can be expected to report its log position. False if it has been unregistered, runs an older release, or
-   * is up without the replica's directory.
+   * Whether the broker can be expected to report its log position. False if it has been unregistered, or is up without the
+   * replica's directory.
    */
   #canReport(brokerId: NodeId, mayLead: CrashElection['mayLead']): boolean {
-    if (!this.#image.brokers.has(brokerId) || this.#has(brokerId, 'reportsLogs') === false) return false;
+    if (!this.#image.brokers.has(brokerId)) return false;
     return mayLead(brokerId) || !this.#image.isActiveBroker(brokerId);
   }
 

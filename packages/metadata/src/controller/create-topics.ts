@@ -13,7 +13,6 @@ import { describeConfigs } from '../config/describe-configs.ts';
 import type { MetadataImage } from '../image.ts';
 import { configResourceTypes, type ConfigRecord, type MetadataRecord } from '../records.ts';
 import { hasCollisionChars, internalTopics, invalidTopicName, isInternalTopic, unifyCollisionChars } from '../topic-name.ts';
-import { storedTopicConfigValue } from '../config/schedule-keys.ts';
 import { checkScheduleSettings, checkTopicConfigs } from './alter-config-rules.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { Decision } from './decision.ts';
@@ -106,7 +105,7 @@ function createOne(
   const topicId = context.newUuid();
   const records: MetadataRecord[] = [
     { type: 'topic', name: topic.name, topicId },
-    ...recordsOfNewTopicConfigs(image, { id: topicId, name: topic.name }, configs, context),
+    ...recordsOfNewTopicConfigs({ id: topicId, name: topic.name }, configs, context),
     ...tierRecordsOf(image, topicId, configsOf(topic), context),
   ];
   for (const [partitionId, replicas] of chosen.assignments.entries()) {
@@ -160,7 +159,7 @@ function checkConfigs(image: MetadataImage, topic: CreatableTopic): ApiError | n
 /** Returns the requested configs. As in Kafka, the last value of a repeated name wins. */
 function configsOf(topic: CreatableTopic): Map<string, string> {
   const configs = new Map<string, string>();
-  for (const { name, value } of topic.configs) if (value !== null) configs.set(name, storedTopicConfigValue(name, value));
+  for (const { name, value } of topic.configs) if (value !== null) configs.set(name, value);
   return configs;
 }
 

@@ -8,7 +8,6 @@
 import type { NodeId } from '@jackdaw/base';
 import type { ConfigView } from '../config/config-view.ts';
 import { isDirectoryOnline } from '../describe/partition-status.ts';
-import { jackdawLevel } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
 import {
@@ -66,11 +65,6 @@ export class Decision {
     this.#image = image;
     this.#context = context;
     this.view = controllerConfigView(image, context);
-  }
-
-  /** The cluster's `jackdaw.version` feature level. */
-  get level(): number {
-    return jackdawLevel(this.#image);
   }
 
   push(record: MetadataRecord): void {

@@ -40,7 +40,6 @@ import {
   type UpdateFeaturesRequest,
   type UpdateTiersRequest,
 } from '@jackdaw/protocol';
-import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { createAcls, deleteAcls, failedCreateAcls, failedDeleteAcls } from './acls.ts';
 import { allocateNodeId, failedAllocateNodeId } from './allocate-node-id.ts';
@@ -51,7 +50,7 @@ import { alterMirrorTopics, failedAlterMirrorTopics } from './alter-mirror-topic
 import { alterPartition, failedAlterPartition } from './alter-partition.ts';
 import { alterPartitionReassignments, failedAlterPartitionReassignments } from './alter-partition-reassignments.ts';
 import { alterUserScramCredentials, failedAlterUserScramCredentials } from './alter-user-scram-credentials.ts';
-import { apiError, type ApiError } from './api-error.ts';
+import type { ApiError } from './api-error.ts';
 import { assignReplicasToDirs, failedAssignReplicasToDirs } from './assign-replicas-to-dirs.ts';
 import { brokerHeartbeat, failedBrokerHeartbeat, prepareHeartbeat } from './broker-heartbeat.ts';
 import { brokerRegistration, failedBrokerRegistration, prepareRegistration } from './broker-registration.ts';
@@ -120,16 +119,16 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   ],
   [ApiKey.AllocateProducerIds, atomic<AllocateProducerIdsRequest>(allocateProducerIds, failedAllocateProducerIds)],
   [ApiKey.UpdateFeatures, atomic<UpdateFeaturesRequest>(updateFeatures, failedUpdateFeatures)],
-  [ApiKey.CreateAcls, featureGated<CreateAclsRequest>(createAcls, failedCreateAcls)],
-  [ApiKey.DeleteAcls, featureGated<DeleteAclsRequest>(deleteAcls, failedDeleteAcls)],
+  [ApiKey.CreateAcls, atomic<CreateAclsRequest>(createAcls, failedCreateAcls)],
+  [ApiKey.DeleteAcls, atomic<DeleteAclsRequest>(deleteAcls, failedDeleteAcls)],
   [
     ApiKey.AlterUserScramCredentials,
-    featureGated<AlterUserScramCredentialsRequest>(alterUserScramCredentials, failedAlterUserScramCredentials),
+    atomic<AlterUserScramCredentialsRequest>(alterUserScramCredentials, failedAlterUserScramCredentials),
   ],
-  [ApiKey.CreateDelegationToken, featureGated<CreateDelegationTokenRequest>(createDelegationToken, failedCreateDelegationToken)],
-  [ApiKey.RenewDelegationToken, featureGated<RenewDelegationTokenRequest>(renewDelegationToken, failedTokenChange)],
-  [ApiKey.ExpireDelegationToken, featureGated<ExpireDelegationTokenRequest>(expireDelegationToken, failedTokenChange)],
-  [ApiKey.AlterClientQuotas, featureGated<AlterClientQuotasRequest>(alterClientQuotas, failedAlterClientQuotas)],
+  [ApiKey.CreateDelegationToken, atomic<CreateDelegationTokenRequest>(createDelegationToken, failedCreateDelegationToken)],
+  [ApiKey.RenewDelegationToken, atomic<RenewDelegationTokenRequest>(renewDelegationToken, failedTokenChange)],
+  [ApiKey.ExpireDelegationToken, atomic<ExpireDelegationTokenRequest>(expireDelegationToken, failedTokenChange)],
+  [ApiKey.AlterClientQuotas, atomic<AlterClientQuotasRequest>(alterClientQuotas, failedAlterClientQuotas)],
   [allocateNodeIdKey, atomic<AllocateNodeIdRequest>(allocateNodeId, failedAllocateNodeId)],
   [registerFirstUsersKey, atomic<RegisterFirstUsersRequest>(registerFirstUsers, failedRegisterFirstUsers)],
   [ApiKey.ImportUsers, atomic<ImportUsersRequest>(importUsers, failedImportUsers)],
@@ -149,19 +148,6 @@ type ErrorResponseBuilder<Request> = (error: ApiError, request: Request) => unkn
 
 function atomic<Request>(decide: Decide<Request>, errorResponse: ErrorResponseBuilder<Request>): Operation {
   return { ...divisible(decide, errorResponse), isAtomic: true };
-}
-
-/** Wraps an operation that writes newer record types, rejecting it until the cluster's feature level allows them. */
-function featureGated<Request>(decide: Decide<Request>, errorResponse: ErrorResponseBuilder<Request>): Operation {
-  const operation = atomic(decide, errorResponse);
-  const text = `This operation requires feature level ${jackdawVersionFeature} ${jackdawLevels.elasticAndSecure}.`;
-  return {
-    ...operation,
-    decide: (image, body, context) => {
-      if (jackdawLevel(image) >= jackdawLevels.elasticAndSecure) return operation.decide(image, body, context);
-      return { records: [], response: operation.errorResponse(apiError('UNSUPPORTED_VERSION', text), body), events: [] };
-    },
-  };
 }
 
 /** Creates a non-atomic operation. This is where a request body is cast to its API's type. */

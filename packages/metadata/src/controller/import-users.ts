@@ -7,7 +7,6 @@
 
 import { userImportOutcomes, type ImportUsersRequest, type ImportUsersResponseDraft } from '@jackdaw/protocol';
 import { scramMechanisms, type AccessRecord } from '../access/access-records.ts';
-import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { scramIterations } from './alter-user-scram-credentials.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
@@ -27,7 +26,7 @@ const keyBytes: ReadonlyMap<number, number> = new Map([
 ]);
 
 export function importUsers(image: MetadataImage, request: ImportUsersRequest): OperationResult<ImportUsersResponseDraft> {
-  const error = validateRequest(image, request);
+  const error = validateRequest(request);
   if (error !== null) return { records: [], response: failedImportUsers(error), events: [] };
   const records: AccessRecord[] = [];
   const results = request.users.map((user) => {
@@ -68,13 +67,7 @@ function outcomeOf(image: MetadataImage, user: User, replaces: boolean): keyof t
   return replaces ? 'replaced' : 'kept';
 }
 
-function validateRequest(image: MetadataImage, { users }: ImportUsersRequest): ApiError | null {
-  if (jackdawLevel(image) < jackdawLevels.guarded) {
-    return apiError(
-      'UNSUPPORTED_VERSION',
-      `This operation requires feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`,
-    );
-  }
+function validateRequest({ users }: ImportUsersRequest): ApiError | null {
   if (users.length > maxUsers) {
     return apiError('INVALID_REQUEST', `The request has ${users.length} users; the limit is ${maxUsers}. Send them in parts.`);
   }

@@ -1,10 +1,7 @@
-/**
- * Translates config changes that define a mirror, or a topic's mirror state, into mirror records. Below `jackdaw.version` 3 they
- * stay config records.
- */
+/** Translates config changes that define a mirror, or a topic's mirror state, into mirror records. */
 import { effectiveTopicConfigText } from '../config/topic-config.ts';
 import type { MetadataImage } from '../image.ts';
-import { hasMirrorRecords, mirrorStateKey, mirrorTopicFromConfigs, mirrorTopicKeys } from '../mirrors/mirror-configs.ts';
+import { mirrorStateKey, mirrorTopicFromConfigs, mirrorTopicKeys } from '../mirrors/mirror-configs.ts';
 import { mirrorRecordOf, mirrorTopicRecordOf } from '../mirrors/mirror-image.ts';
 import { actionOfStateConfig, checkMirrorTopicConfigs } from '../mirrors/mirror-transitions.ts';
 import { configResourceTypes, type ConfigRecord, type MetadataRecord } from '../records.ts';
@@ -21,17 +18,14 @@ export function recordsOfConfigChange(
   records: ConfigRecord[],
   context: ControllerContext,
 ): MetadataRecord[] | ApiError {
-  if (resourceType === configResourceTypes.mirror && hasMirrorRecords(image) && records.length > 0) {
+  if (resourceType === configResourceTypes.mirror && records.length > 0) {
     return [overrides.size === 0 ? { type: 'removeMirror', name: resourceName } : mirrorRecordOf(resourceName, overrides)];
   }
   if (resourceType !== configResourceTypes.topic) return records;
   const topic = image.mirrors.topics.get(resourceName);
-  // Below `jackdaw.version` 3, a broker completes a mirrored topic's promotion by deleting its `mirror.*` configs.
-  const isCompletion = topic?.state !== 'mirroring' && mirrorTopicKeys.every((key) => changes.get(key) === null);
-  if (isCompletion && !hasMirrorRecords(image)) return records;
   const error = checkMirrorTopicConfigs(resourceName, topic, changes);
   if (error !== null) return error;
-  if (topic === undefined || !hasMirrorRecords(image)) return records;
+  if (topic === undefined) return records;
   const stateChange = records.find(({ name }) => name === mirrorStateKey);
   const action = stateChange === undefined || topic.state === 'promoted' ? null : actionOfStateConfig(stateChange.value);
   const isMarked = topic.state !== 'promoted' && endsCompaction(image, resourceName, overrides, context);
@@ -55,13 +49,12 @@ function endsCompaction(
 
 /** Returns the records that store a new topic's configs. */
 export function recordsOfNewTopicConfigs(
-  image: MetadataImage,
   topic: { readonly id: string; readonly name: string },
   records: readonly ConfigRecord[],
   context: ControllerContext,
 ): readonly MetadataRecord[] {
   const copy = mirrorTopicFromConfigs(topic, new Map(records.map(({ name, value }) => [name, value ?? ''])));
-  if (copy === null || !hasMirrorRecords(image)) return records;
+  if (copy === null) return records;
   const createdAtMs = Math.floor(context.settings.credentials?.wallMs() ?? -1);
   return [...withoutMirrorKeys(records), mirrorTopicRecordOf({ ...copy, createdAtMs })];
 }

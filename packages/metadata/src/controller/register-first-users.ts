@@ -7,7 +7,6 @@
 import type { RegisterFirstUsersRequest, RegisterFirstUsersResponseDraft } from '@jackdaw/protocol';
 import type { UserScramCredentialRecord } from '../access/access-records.ts';
 import { firstUsersEndRecord, canImportUsers } from '../access/first-users.ts';
-import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
@@ -19,10 +18,6 @@ export function registerFirstUsers(
   { brokerId, brokerEpoch, users }: RegisterFirstUsersRequest,
   { nextIndex }: ControllerContext,
 ): Result {
-  if (jackdawLevel(image) < jackdawLevels.guarded) {
-    const text = `This operation requires feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`;
-    return unchanged(apiError('UNSUPPORTED_VERSION', text));
-  }
   if (image.brokers.get(brokerId)?.brokerEpoch !== brokerEpoch) return unchanged(apiError('STALE_BROKER_EPOCH'));
   if (!canImportUsers(image, brokerEpoch)) return unchanged(noError);
   const { users: known } = image.access;

@@ -6,7 +6,6 @@
 import { sometimes, type NodeId } from '@jackdaw/base';
 import { sidelineSettings } from '../config/sideline-settings.ts';
 import { isDirectoryOnline } from '../describe/partition-status.ts';
-import { supportsSidelining } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { directoryOf, type PartitionRegistration } from '../partition-registration.ts';
 import { canSpare } from '../sideline.ts';
@@ -19,7 +18,6 @@ import type { Verdict } from './sick-brokers.ts';
 /** Reassesses the brokers, and records the next verdict that is due. */
 export function judgeBrokers(image: MetadataImage, context: ControllerContext): OperationResult<null> {
   const decision = new Decision(image, context);
-  if (!supportsSidelining(image)) return decision.result(null);
   const settings = sidelineSettings(decision.view);
   context.sickBrokers.examine(settings, context.nowMs);
   const verdict = context.sickBrokers.nextVerdict(settings, context.nowMs, context.prng);

@@ -6,7 +6,6 @@ import type { NodeId } from '@jackdaw/base';
 import type { DescribeSickBrokersResponse, SidelineBrokerRequest, SidelineBrokerResponseDraft } from '@jackdaw/protocol';
 import { sidelineSettings } from '../config/sideline-settings.ts';
 import { namedPartitions } from '../describe/restart-safety.ts';
-import { jackdawLevels, jackdawVersionFeature, supportsSidelining } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { canSpare } from '../sideline.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
@@ -41,12 +40,6 @@ export function failedSidelineBroker(error: ApiError): SidelineBrokerResponseDra
 }
 
 function checkRequest(image: MetadataImage, { brokerId, isSidelined }: SidelineBrokerRequest): ApiError | null {
-  if (!supportsSidelining(image)) {
-    return apiError(
-      'UNSUPPORTED_VERSION',
-      `Sidelining requires feature level ${jackdawVersionFeature} ${jackdawLevels.since060}.`,
-    );
-  }
   if (!image.brokers.has(brokerId))
     return apiError('BROKER_ID_NOT_REGISTERED', `Broker ID ${brokerId} is not currently registered`);
   if (!isSidelined || image.hasOtherAdmittedBroker(brokerId)) return null;

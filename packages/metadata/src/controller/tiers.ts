@@ -5,7 +5,7 @@
 import { isInternalTopic, type UpdateTiersRequest, type UpdateTiersResponseDraft } from '@jackdaw/protocol';
 import type { ConfigMap } from '../config/config-view.ts';
 import { isTierEnabled, isTrue, validateTieredTopic } from '../config/validate-tier.ts';
-import { hasTierCapability, jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
+import { hasTierCapability } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { configResourceTypes, tierFolderConfig, type MetadataRecord } from '../records.ts';
 import { brokersAwaitingRestore } from '../restore-traces.ts';
@@ -45,10 +45,6 @@ function checkEnabling(image: MetadataImage, topicName: string): ApiError | null
   if (lacking.length > 0) {
     const ids = lacking.map(({ brokerId }) => brokerId).join(', ');
     return invalidConfig(`${disabled} Set remote.log.storage.system.enable=true and jackdaw.store.url on broker(s) ${ids}.`);
-  }
-  if (jackdawLevel(image) < jackdawLevels.since040) {
-    const level = `${jackdawVersionFeature} ${jackdawLevels.since040}`;
-    return apiError('UNSUPPORTED_VERSION', `remote.storage.enable needs the feature level ${level}.`);
   }
   if (isInternalTopic(topicName)) return invalidConfig(`The internal topic ${topicName} cannot use remote log storage.`);
   if (image.tiers.deleting.size < maxDeletingTiers) return null;

@@ -1,9 +1,9 @@
 /**
  * Converts between a mirrored topic's state and its `mirror.*` configs.
  *
- * The configs are the stored form below `jackdaw.version` 3. At every level, DescribeConfigs shows them.
+ * DescribeConfigs shows the state as these configs, and they are its stored form in metadata from below `jackdaw.version` 3.
  */
-import { jackdawLevel, jackdawLevels } from '../features.ts';
+import { jackdawLevel } from '../features.ts';
 import type { ImageContents } from '../image-parts.ts';
 import { configResourceTypes } from '../records.ts';
 import type { MirrorImage, MirrorTopic } from './mirror-image.ts';
@@ -17,8 +17,11 @@ export const mirrorTopicKeys: readonly string[] = [mirrorNameKey, sourceTopicKey
 
 type Configs = ReadonlyMap<string, string>;
 
+const firstLevelWithMirrorRecords = 3;
+
+/** False only while old metadata is replayed or restored. */
 export function hasMirrorRecords(image: Pick<ImageContents, 'features'>): boolean {
-  return jackdawLevel(image) >= jackdawLevels.since040;
+  return jackdawLevel(image) >= firstLevelWithMirrorRecords;
 }
 
 /** Returns null if the configs do not name a mirror. */

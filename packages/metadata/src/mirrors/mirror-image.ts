@@ -1,8 +1,8 @@
 /**
  * The mirrors of a cluster and the state of their topics.
  *
- * From `jackdaw.version` 3 they are stored in records of their own. Below that level they are stored as configs, so that a 0.3.0
- * broker can read them (`mirror-configs.ts`). The image has the same content either way.
+ * They are stored in records of their own. Metadata from below `jackdaw.version` 3 has them as configs (`mirror-configs.ts`).
+ * The image has the same content either way.
  */
 import { expectDefined } from '@jackdaw/base';
 import { mirrorTopicStates, type MirrorTopicState } from '@jackdaw/protocol';

@@ -205,13 +205,3 @@ test('continuous mode rebalances when the imbalance exceeds 20%', () => {
   cluster.settle();
   for (const id of [1, 2, 3]) assert.equal(cluster.countOf(id, 'replicas'), 4);
 });
-
-test('the balancer is inactive at jackdaw.version 0', () => {
-  const cluster = new BalancingCluster([1, 2, 3]);
-  cluster.test.createTopic('orders', spread(12));
-  cluster.test.committed.replay({ type: 'featureLevel', name: 'jackdaw.version', featureLevel: 0 });
-  cluster.test.failOver();
-  cluster.join(4);
-  cluster.settle();
-  assert.equal(cluster.countOf(4, 'replicas'), 0);
-});

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey, errorName, userImportOutcomes, type ImportUsersRequest, type ImportUsersResponse } from '@jackdaw/protocol';
-import { jackdawVersionFeature } from '../../src/index.ts';
 import { TestController } from '../fixtures.ts';
 
 type User = ImportUsersRequest['users'][number];
@@ -63,14 +62,11 @@ test('a user with an invalid credential is rejected, and the other users are imp
   assert.deepEqual(passwords(cluster), ['user-6 1 10', 'user-6 2 10']);
 });
 
-test('a request is rejected if it is too large, repeats a user, or needs a higher feature level', () => {
+test('a request is rejected if it is too large or repeats a user', () => {
   const cluster = TestController.withBrokers([]);
   const alice = { name: 'alice', credentials: [credential(1, 10)] };
   const many = Array.from({ length: 1_001 }, (_, i) => ({ ...alice, name: `user-${i}` }));
   assert.match(importUsers(cluster, many).join(), /^INVALID_REQUEST: .* 1001 users; the limit is 1000/);
   assert.match(importUsers(cluster, [alice, alice]).join(), /^DUPLICATE_RESOURCE/);
-  cluster.committed.replay({ type: 'featureLevel', name: jackdawVersionFeature, featureLevel: 1 });
-  cluster.failOver();
-  assert.match(importUsers(cluster, [alice]).join(), /^UNSUPPORTED_VERSION: .*jackdaw.version 2/);
   assert.deepEqual(passwords(cluster), []);
 });

@@ -182,7 +182,7 @@ for (const replicas of [[1], [1, 2]]) {
     cluster.nowMs = 60_000;
     cluster.register(1, { incarnationId: testUuid('I', 99) });
     assert.deepEqual(cluster.image.topicByName('t')?.partitions.get(many - 1)?.elr, []);
-    const events = [...cluster.heartbeat(1).events, ...cluster.tick().events];
+    const events = [...cluster.heartbeat(1).events, ...cluster.tick().events, ...cluster.reportLogs(1).events];
     assert.deepEqual(leadersOf(cluster), [1]);
     const elections = events.filter((event) => event.type === 'leader-elected');
     assert.equal(elections.length, many);
@@ -199,7 +199,9 @@ test('a broker that returns out of sync leads all partitions that allow unclean 
   );
   cluster.heartbeat(2, { wantFence: true });
   cluster.heartbeat(1, { wantFence: true });
+  cluster.nowMs = 60_000;
   cluster.heartbeat(2);
   cluster.tick();
+  cluster.reportLogs(2);
   assert.deepEqual(leadersOf(cluster), [2]);
 });

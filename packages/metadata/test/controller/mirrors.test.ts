@@ -28,16 +28,15 @@ const stateOf = (cluster: TestController) => cluster.committed.mirrors.topics.ge
 const reloaded = (image: MetadataImage) => MetadataImage.fromRecords(image.toRecords(), { index: 1, term: 1 });
 const mirrorRecordTypes = (image: MetadataImage) => image.toRecords().flatMap(({ type }) => (/mirror/i.test(type) ? [type] : []));
 
-function withMirror(level: number): TestController {
+function withMirror(): TestController {
   const cluster = TestController.withBrokers([1]);
-  cluster.useLevel(level);
   assert.equal(alter(cluster, mirror, 'old', { 'bootstrap.servers': 'kafka:9092' }), 'NONE');
   cluster.createTopic('orders', [[1], [1]], Object.entries({ ...copyConfigs, 'retention.ms': '5' }));
   return cluster;
 }
 
 test('mirrors are stored in their own records, and still described as configs', () => {
-  const { committed } = withMirror(3);
+  const { committed } = withMirror();
   assert.deepEqual(mirrorRecordTypes(committed), ['mirror', 'mirrorTopic']);
   assert.deepEqual(Object.fromEntries(committed.overridesOf(topic, 'orders')), { 'retention.ms': '5' });
   assert.equal(committed.overridesOf(mirror, 'old').size, 0);
@@ -47,47 +46,50 @@ test('mirrors are stored in their own records, and still described as configs', 
   }
 });
 
-test('below level 3 only configs are written, and raising the level migrates a promotion in progress', () => {
-  const cluster = withMirror(2);
-  assert.equal(alter(cluster, topic, 'orders', { 'mirror.topic.state': 'finishing' }), 'NONE');
-  assert.equal(act(cluster, 'cancel'), 'UNSUPPORTED_VERSION');
-  assert.equal(alter(cluster, mirror, 'old', { 'promotion.idle.ms': '1' }), 'UNSUPPORTED_VERSION');
+test('a promotion in progress that is stored as configs is migrated when the level is raised', () => {
+  const cluster = TestController.withBrokers([1]);
+  cluster.useLevel(2);
+  cluster.createTopic('orders', [[1], [1]], [['retention.ms', '5']]);
+  const store = (resourceType: number, resourceName: string, configs: Record<string, string>) => {
+    for (const [name, value] of Object.entries(configs))
+      cluster.committed.replay({ type: 'config', resourceType, resourceName, name, value });
+  };
+  store(mirror, 'old', { 'bootstrap.servers': 'kafka:9092' });
+  store(topic, 'orders', { ...copyConfigs, 'mirror.topic.state': 'finishing' });
   assert.deepEqual(mirrorRecordTypes(cluster.committed), []);
   const before = [...reloaded(cluster.committed).mirrors.toRecords()];
   assert.equal(stateOf(cluster), 'finishing');
 
-  cluster.useLevel(3);
+  cluster.useLevel(7);
   assert.deepEqual([...reloaded(cluster.committed).mirrors.toRecords()], before);
   assert.deepEqual(Object.fromEntries(cluster.committed.overridesOf(topic, 'orders')), { 'retention.ms': '5' });
   assert.equal(cluster.committed.overridesOf(mirror, 'old').size, 0);
   assert.equal(act(cluster, 'complete'), 'promoted');
 });
 
-for (const level of [2, 3]) {
-  test(`M2: at level ${level}, a config change can neither end a copy nor turn a topic into one`, () => {
-    const cluster = withMirror(level);
-    const removal = {
-      'mirror.name': null,
-      'mirror.source.topic': null,
-      'mirror.source.topic.id': null,
-      'mirror.topic.state': null,
-    };
-    for (const changes of [removal, { 'mirror.name': null }, { 'mirror.source.topic': 'other' }]) {
-      assert.equal(alter(cluster, topic, 'orders', changes), 'INVALID_CONFIG');
-    }
-    const resources = [{ resourceType: topic, resourceName: 'orders', configs: [{ name: 'retention.ms', value: '6' }] }];
-    assert.deepEqual(cluster.handle(ApiKey.AlterConfigs, { resources, validateOnly: false }).records, []);
-    cluster.createTopic('plain', [[1]]);
-    assert.equal(alter(cluster, topic, 'plain', copyConfigs), 'INVALID_CONFIG');
+test('M2: a config change can neither end a copy nor turn a topic into one', () => {
+  const cluster = withMirror();
+  const removal = {
+    'mirror.name': null,
+    'mirror.source.topic': null,
+    'mirror.source.topic.id': null,
+    'mirror.topic.state': null,
+  };
+  for (const changes of [removal, { 'mirror.name': null }, { 'mirror.source.topic': 'other' }]) {
+    assert.equal(alter(cluster, topic, 'orders', changes), 'INVALID_CONFIG');
+  }
+  const resources = [{ resourceType: topic, resourceName: 'orders', configs: [{ name: 'retention.ms', value: '6' }] }];
+  assert.deepEqual(cluster.handle(ApiKey.AlterConfigs, { resources, validateOnly: false }).records, []);
+  cluster.createTopic('plain', [[1]]);
+  assert.equal(alter(cluster, topic, 'plain', copyConfigs), 'INVALID_CONFIG');
 
-    assert.equal(alter(cluster, topic, 'orders', { 'mirror.topic.state': 'promoting' }), 'NONE');
-    assert.equal(alter(cluster, topic, 'orders', { 'mirror.topic.state': 'mirroring' }), 'INVALID_REQUEST');
-    assert.equal(alter(cluster, topic, 'orders', removal), level === 2 ? 'NONE' : 'INVALID_CONFIG');
-  });
-}
+  assert.equal(alter(cluster, topic, 'orders', { 'mirror.topic.state': 'promoting' }), 'NONE');
+  assert.equal(alter(cluster, topic, 'orders', { 'mirror.topic.state': 'mirroring' }), 'INVALID_REQUEST');
+  assert.equal(alter(cluster, topic, 'orders', removal), 'INVALID_CONFIG');
+});
 
 test('a promotion can be cancelled until a broker finishes it, and a broker cannot act on an earlier attempt', () => {
-  const cluster = withMirror(3);
+  const cluster = withMirror();
   assert.deepEqual([act(cluster, 'finish'), act(cluster, 'complete')], ['INVALID_REQUEST', 'INVALID_REQUEST']);
   assert.equal(act(cluster, 'promote'), 'draining');
   const { promotionId } = cluster.image.mirrors.topics.get('orders')!;
@@ -103,7 +105,7 @@ test('a promotion can be cancelled until a broker finishes it, and a broker cann
 });
 
 test('a mirror can be deleted once its topics are promoted, and then forgets them', () => {
-  const cluster = withMirror(3);
+  const cluster = withMirror();
   assert.equal(alter(cluster, mirror, 'old', { 'bootstrap.servers': null }), 'INVALID_REQUEST');
   assert.deepEqual([act(cluster, 'promoteNow'), act(cluster, 'complete')], ['promoting', 'promoted']);
   assert.equal(alter(cluster, mirror, 'old', { 'bootstrap.servers': null }), 'NONE');

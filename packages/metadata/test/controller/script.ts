@@ -62,6 +62,7 @@ const commands: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['cluster', startCluster],
   ['register', register],
   ['heartbeat', heartbeat],
+  ['report-logs', ({ test }, { words }) => decisionText(test.reportLogs(...words.map(Number)))],
   ['advance', advance],
   ['tick', (state) => decisionText(state.test.tick())],
   ['stream-broken', streamBroken],
@@ -77,7 +78,6 @@ const commands: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['allocate', allocate],
   ['unregister', unregister],
   ['fail-over', failOver],
-  ['level', useLevel],
   ['show', show],
   ['as', setPrincipal],
   ...Array.from(accessCommands, ([name, request]): [string, Command] => [
@@ -239,12 +239,6 @@ function unregister({ test }: ScriptState, { words }: Arguments): string {
 
 function failOver({ test }: ScriptState): string {
   test.failOver();
-  return '';
-}
-
-/** `level 1`: sets the `jackdaw.version` level, to simulate a cluster during an upgrade. */
-function useLevel({ test }: ScriptState, { words: [level = ''] }: Arguments): string {
-  test.useLevel(Number(level));
   return '';
 }
 

@@ -246,14 +246,10 @@ test('no verdict comes before a timeout that the user has set', () => {
   assert.equal(run(cluster, 2, thirdDiskSlow), '3 disk');
 });
 
-test('nothing is sidelined if that is turned off, or below jackdaw.version 5', () => {
+test('nothing is sidelined if that is turned off', () => {
   const off = newCluster({ 'jackdaw.sideline.enable': 'false' });
   assert.equal(run(off, 5, thirdDiskSlow), '');
   assert.equal(sickOf(off)[0]?.obstacle, 'jackdaw.sideline.enable is false');
-  const old = newCluster();
-  old.useLevel(4);
-  assert.equal(run(old, 5, { 3: 'silent' }), '');
-  assert.equal(byHand(old, 3, true).errorCode, ErrorCode.UNSUPPORTED_VERSION);
 });
 
 test("the controller's own pause does not count toward sessions", () => {

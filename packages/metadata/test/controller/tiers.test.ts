@@ -29,14 +29,6 @@ test('the controller needs no config of its own, but every live broker needs a s
   assert.match(alter(cluster, on)?.errorMessage ?? '', /disabled in the broker.* on broker\(s\) 2\.$/);
 });
 
-test('a tier needs jackdaw.version 3, but the other configs are accepted without it', () => {
-  const cluster = newCluster();
-  cluster.useLevel(2);
-  assert.equal(alter(cluster, on)?.errorCode, ErrorCode.UNSUPPORTED_VERSION);
-  assert.equal(alter(cluster, { 'retention.ms': '1', 'local.retention.ms': '2', ...off })?.errorCode, ErrorCode.NONE);
-  assert.ok(cluster.image.tiers.isEmpty);
-});
-
 test("H6: a generation is remembered until a broker has purged it from the cluster's store", () => {
   const cluster = newCluster();
   const report = (storeId: string, purged: readonly object[]): unknown =>

@@ -94,10 +94,3 @@ test('a restore and a mirror can set the retention of their topic', () => {
   controller.principal = '';
   assert.equal(alter('orders retention.ms=7'), 'NONE');
 });
-
-test('protection requires jackdaw.version 5', () => {
-  const { controller, alter } = clusterWith();
-  controller.useLevel(4);
-  assert.equal(alter('orders jackdaw.protected=true'), 'UNSUPPORTED_VERSION');
-  assert.equal(alter('default jackdaw.protected.default=true'), 'UNSUPPORTED_VERSION');
-});

@@ -95,7 +95,7 @@ export const offsetFetchResponse = message(
         errorCode: withDefault(int16, 0),
       }),
     ),
-    /** A Jackdaw extension between brokers: the coordinator has applied the request's `requireStable`. */
+    /** A Jackdaw extension between brokers: the coordinator has applied `requireStable`. Only a 0.8.0 broker reads it. */
     isStable: tagged(ownTag, since(10, boolean, false)),
   },
 );

@@ -6,21 +6,7 @@
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import {
-  array,
-  boolean,
-  int16,
-  int32,
-  int64,
-  message,
-  nullable,
-  ownTag,
-  since,
-  string,
-  struct,
-  tagged,
-  withDefault,
-} from '../schema.ts';
+import { array, boolean, int16, int32, int64, message, nullable, ownTag, since, string, tagged, withDefault } from '../schema.ts';
 
 export const describeLogDirsRequest = message(
   { name: 'DescribeLogDirsRequest', key: 35, versions: [1, 5], flexibleFrom: 2 },
@@ -32,8 +18,7 @@ export const describeLogDirsRequest = message(
       }),
     ),
     wantsMoveRate: tagged(ownTag, withDefault(boolean, false)),
-    /** Requests the progress of partitions that are mirrored from another cluster. */
-    wantsMirrors: tagged(ownTag + 1, withDefault(boolean, false)),
+    // The tag `ownTag + 1` is retired, and so is `ownTag` in a partition of the response.
   },
 );
 export type DescribeLogDirsRequest = Body<typeof describeLogDirsRequest>;
@@ -53,25 +38,6 @@ export const describeLogDirsResponse = message(
           partitionSize: int64,
           offsetLag: int64,
           isFutureKey: boolean,
-          /** The mirroring progress, if this broker leads the partition and copies it from another cluster. */
-          mirror: tagged(
-            ownTag,
-            withDefault(
-              nullable(
-                struct({
-                  logEndOffset: int64,
-                  /** -1 until the source cluster has reported it. */
-                  sourceEndOffset: int64,
-                  /** The timestamp of the latest copied record, or -1 if there is none. */
-                  timestamp: int64,
-                  isFinished: boolean,
-                  /** The reason why copying is stalled, or null. */
-                  problem: nullable(string),
-                }),
-              ),
-              null,
-            ),
-          ),
         }),
       }),
       totalBytes: since(4, int64, -1),

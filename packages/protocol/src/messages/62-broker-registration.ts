@@ -47,10 +47,9 @@ export const brokerRegistrationRequest = message(
     previousBrokerEpoch: since(3, int64, -1),
     /** The ids of the broker's earlier incarnations whose acknowledged records are all still in its logs. */
     wholeSinceIncarnationIds: tagged(ownTag, since(4, array(uuid))),
-    /** The controller ignores the machine and the instance number below `jackdaw.version` 3. */
     machine: tagged(ownTag + 1, since(4, nullable(string), null)),
     instance: tagged(ownTag + 2, since(4, int32, 1)),
-    /** Hosts to try if the broker's controller listener is not reached at its own. Releases before 0.7.0 ignore them. */
+    /** Hosts to try if the broker's controller listener is not reached at its own. */
     fallbackHosts: tagged(ownTag + 3, since(4, array(string))),
   },
 );

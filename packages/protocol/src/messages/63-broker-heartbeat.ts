@@ -3,7 +3,7 @@
  * 0.
  *
  * Not served on the Kafka port: brokers send it to the controller over gRPC, in this encoding. v1 adds failed log directories
- * (KIP-858), and v2 cordoned ones. The balancer's inputs are custom tagged fields (`ownTag`), used from `jackdaw.version` 1.
+ * (KIP-858), and v2 cordoned ones. The balancer's inputs are custom tagged fields (`ownTag`).
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -27,7 +27,7 @@ import {
 
 /** The bits of `recoveryFlags`. */
 export const brokerRecoveryFlags = {
-  /** Always set from 0.4.0. Older brokers never report log positions. */
+  /** Always set. Only a 0.8.0 controller reads it: without it, that controller elects a leader without comparing logs. */
   reportsLogs: 1,
   /** The broker has recently restarted, so its logs may be damaged without its knowledge. */
   justRestarted: 2,
@@ -88,9 +88,7 @@ export const brokerHeartbeatRequest = message(
         epochs: array({ epoch: int32, endOffset: int64 }),
       }),
     ),
-    /** Sent only by a broker that registered below `jackdaw.version` 3, until its registration has the machine. */
-    machine: tagged(ownTag + 6, withDefault(nullable(string), null)),
-    instance: tagged(ownTag + 7, withDefault(int32, 1)),
+    // The tags `ownTag + 6` and `ownTag + 7` are retired.
     /** The brokers that this one has not been able to connect to since either of them started. */
     unreachedBrokers: tagged(ownTag + 8, array(int32)),
     /** The replicas that hold up the partitions which this broker leads, including its own. `level` is one of `lagLevels`. */
@@ -102,7 +100,7 @@ export const brokerHeartbeatRequest = message(
     metadataStallMs: tagged(ownTag + 12, int32),
     /** The path of a log directory that has rejected writes for lack of space and is still full, or an empty string. */
     fullLogDir: tagged(ownTag + 13, string),
-    /** Whether a log directory would soon be full if it got writes. Never set by 0.6.0. */
+    /** Whether a log directory would soon be full if it got writes. */
     isLowOnSpace: tagged(ownTag + 14, withDefault(boolean, false)),
     /** The partitions whose records have stayed uncommitted, with the log end offset now and at the previous check. */
     uncommittedTails: tagged(
@@ -113,11 +111,11 @@ export const brokerHeartbeatRequest = message(
         leaderEpoch: int32,
         endOffset: int64,
         earlierEndOffset: int64,
-        /** From the leader: the in-sync followers that would need more than 5 s to catch up. Never set by 0.7.0. */
+        /** From the leader: the in-sync followers that would need more than 5 s to catch up. */
         farBehindIds: tagged(0, array(int32)),
       }),
     ),
-    /** The partitions with recent or waiting writes, which a failover handles first. Never set by 0.7.0. */
+    /** The partitions with recent or waiting writes, which a failover handles first. */
     busyPartitions: tagged(ownTag + 16, array({ topicId: uuid, partitions: array(int32) })),
   },
 );

@@ -74,7 +74,7 @@ export const shareFetchRequest = message(
     keepsLocks: tagged(ownTag, withDefault(boolean, false)),
     /** True to acquire nothing. The response comes when records are available, and lists their partitions. */
     isWaitOnly: tagged(ownTag + 1, withDefault(boolean, false)),
-    /** True if the member can run a record alone, and says so in UpdateShareLocks. It needs `jackdaw.version` 5. */
+    /** True if the member can run a record alone, and says so in UpdateShareLocks. */
     isolatesCrashes: tagged(ownTag + 2, withDefault(boolean, false)),
   },
 );

@@ -65,22 +65,22 @@ export const offsetCommitValue = message(
     /** Present only in v1. Later versions use the broker's offset retention. */
     expireTimestamp: between([1, 1], int64, -1),
     topicId: tagged(0, since(4, uuid)),
-    /** The topic's partition count at the group's first commit for it. Written from `jackdaw.version` 5. */
+    /** The topic's partition count at the group's first commit for it. Old records lack it. */
     initialPartitionCount: tagged(ownTag, since(4, int32)),
     /** Takes the place of `expireTimestamp` in a record that has a partition count. */
     explicitExpireTimestamp: tagged(ownTag + 1, since(4, int64, -1)),
-    /** The time until which a live reset protects the offset from stale commits. Written from `jackdaw.version` 6. */
+    /** The time until which a live reset protects the offset from stale commits. */
     fencedUntil: tagged(ownTag + 2, since(4, int64)),
-    /** Whether a transaction committed the offset without naming a member of its group. Written from `jackdaw.version` 6. */
+    /** Whether a transaction committed the offset without naming a member of its group. */
     namesNoMember: tagged(ownTag + 3, since(4, boolean)),
     /** The end of the range that the live reset has skipped, and whether a member has fetched the new offset. */
     skippedTo: tagged(ownTag + 4, since(4, int64)),
     isFenceRead: tagged(ownTag + 5, since(4, boolean)),
     /** After a rewind, the offset at which members resume until the fence expires. */
     resumeOffset: tagged(ownTag + 6, since(4, int64, -1)),
-    /** The start of the skipped range. Written from `jackdaw.version` 7. */
+    /** The start of the skipped range. */
     skippedFrom: tagged(ownTag + 7, since(4, int64)),
-    /** The offset before a rewind whose replay is not confirmed yet. Written from `jackdaw.version` 7. */
+    /** The offset before a rewind whose replay is not confirmed yet. */
     rewoundFrom: tagged(ownTag + 8, since(4, int64)),
   },
 );

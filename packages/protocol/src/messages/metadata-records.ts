@@ -51,7 +51,7 @@ export const registerBrokerRecord = message(
     logDirs: tagged(0, since(3, array(uuid))),
     /** The ids of the cordoned log directories. Null until the broker has reported them in a heartbeat. */
     cordonedLogDirs: tagged(1, since(4, nullable(array(uuid)), null)),
-    /** The broker's machine and its number there. Written from `jackdaw.version` 3. */
+    /** The broker's machine and its number there. */
     machine: tagged(ownTag, since(4, nullable(string), null)),
     instance: tagged(ownTag + 1, since(4, int32, 1)),
   },
@@ -96,7 +96,7 @@ export const partitionRecord = message(
     /** The ELR (KIP-966). Null is equivalent to an empty list. */
     eligibleLeaderReplicas: tagged(1, since(2, nullable(array(int32)), null)),
     lastKnownElr: tagged(2, since(2, nullable(array(int32)), null)),
-    /** During a reassignment, the previous replicas in their original order. A Jackdaw extension, from `jackdaw.version` 2. */
+    /** During a reassignment, the previous replicas in their original order. A Jackdaw extension. */
     originalReplicas: tagged(ownTag, withDefault(nullable(array(int32)), null)),
   },
 );
@@ -132,7 +132,7 @@ export const partitionChangeRecord = message(
     directories: tagged(8, since(1, nullable(array(uuid)), null)),
     eligibleLeaderReplicas: tagged(6, since(2, nullable(array(int32)), null)),
     lastKnownElr: tagged(7, since(2, nullable(array(int32)), null)),
-    /** Set to an empty list when the reassignment ends. A Jackdaw extension, from `jackdaw.version` 2. */
+    /** Set to an empty list when the reassignment ends. A Jackdaw extension. */
     originalReplicas: tagged(ownTag, withDefault(nullable(array(int32)), null)),
   },
 );
@@ -197,7 +197,7 @@ export const brokerRegistrationChangeRecord = message(
     /** An empty list means unchanged. */
     logDirs: tagged(2, since(2, array(uuid))),
     cordonedLogDirs: tagged(3, since(3, nullable(array(uuid)), null)),
-    /** Null means that the machine and the instance number are unchanged. Written from `jackdaw.version` 3. */
+    /** Null means that the machine and the instance number are unchanged. */
     machine: tagged(ownTag, since(3, nullable(string), null)),
     instance: tagged(ownTag + 1, since(3, int32, 1)),
   },

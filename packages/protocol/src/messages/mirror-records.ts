@@ -1,5 +1,5 @@
 /**
- * The metadata records of mirrors. They are Jackdaw-specific, with keys far above Kafka's, and require `jackdaw.version` 3.
+ * The metadata records of mirrors. They are Jackdaw-specific, with keys far above Kafka's.
  */
 import { array, boolean, int64, int8, message, string, uuid } from '../schema.ts';
 

@@ -1,6 +1,6 @@
 /**
  * The metadata record and the APIs of continuous backup (docs/decisions/0025-backup.md). They are Jackdaw-specific, with keys far
- * above Kafka's, and require `jackdaw.version` 3. Clients can send only DescribeBackup.
+ * above Kafka's. Clients can send only DescribeBackup.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
@@ -78,7 +78,7 @@ export const cutBackupResponse = message(
       endOffset: int64,
       /** The size of the log on the leader's disk. */
       sizeBytes: int64,
-      /** The tier's manifest is lost, so the log start offset is unknown and `startOffset` is 0. 0.4.0 ignores this field. */
+      /** The tier's manifest is lost, so the log start offset is unknown and `startOffset` is 0. */
       isTierLost: tagged(0, boolean),
     }),
   },

@@ -19,7 +19,7 @@ export const describeDeduplicationResponse = message(
     errorCode: int16,
     /** How long the leaders remember an id at least. 0 if the topic does not deduplicate. */
     windowMs: int64,
-    /** True for a queue, whose leaders store a redriven dead letter once even without a window. Release 0.6.0 omits it. */
+    /** True for a queue, whose leaders store a redriven dead letter once even without a window. */
     checksRedrives: tagged(ownTag, boolean),
   },
 );

@@ -42,7 +42,7 @@ const lagFields = {
   deletedRecords: float64,
   /** How far the committed offset is above the end of the partition. */
   offsetsBeyondEnd: float64,
-  /** The part of `stalledMs` since the consumer last worked on a backlog in another partition. Releases up to 0.7.0 omit it. */
+  /** The part of `stalledMs` since the consumer last worked on a backlog in another partition. */
   blockedMs: tagged(ownTag, withDefault(float64, -1)),
 };
 

@@ -62,7 +62,7 @@ export const describeHealthResponse = message(
     }),
     /** The client addresses that a running broker with a higher id advertises too. */
     sharedAddresses: array({ nodeId: int32, listener: string, address: string }),
-    /** The damage that the node has found on its disks in the last hour, by outcome. Empty before release 0.8.0. */
+    /** The damage that the node has found on its disks in the last hour, by outcome. */
     damage: tagged(
       0,
       array({
@@ -78,18 +78,18 @@ export const describeHealthResponse = message(
     ),
     /**
      * The estimated time that the broker would need to hand over its `acks=1` records, or −1 if its followers have stalled, and
-     * its `jackdaw.handover.timeout.ms`. Both are 0 before release 0.8.0.
+     * its `jackdaw.handover.timeout.ms`.
      */
     handoverMs: tagged(1, int32),
     handoverTimeoutMs: tagged(2, int32),
     /**
      * The CPU limit that has throttled the node in the last seconds, the share of the kernel's periods in which it did, and how
-     * much longer an fsync seems to take for that reason. All are 0 without throttling, and before release 0.8.0.
+     * much longer an fsync seems to take for that reason. All are 0 without throttling.
      */
     cpuLimitMillicores: tagged(3, int32),
     cpuThrottledPercent: tagged(4, int16),
     cpuDelayMs: tagged(5, int32),
-    /** The log lines that the node has dropped since it started, and the time of the latest. Both are 0 before release 0.8.0. */
+    /** The log lines that the node has dropped since it started, and the time of the latest. */
     droppedLogLines: tagged(6, int64),
     lastLogDropMs: tagged(7, int64),
     /** Some of the stored configs that brokers ignore, because their values are invalid. */

@@ -58,7 +58,7 @@ export const resetLiveOffsetsResponse = message(
     }),
     /** The subscribed partitions that would still have no offset. The request is rejected if there are any. */
     uncommitted: array({ topic: string, partition: int32 }),
-    /** The time until which the new offsets are protected from stale commits. It is 0 if none is, in a dry run, and in 0.7.0. */
+    /** The time until which the new offsets are protected from stale commits. It is 0 if none is, and in a dry run. */
     protectedUntilMs: tagged(ownTag, int64),
   },
 );

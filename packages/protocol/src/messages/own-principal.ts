@@ -17,7 +17,7 @@ export const describePrincipalResponse = message(
     groups: array(string),
     /** Why this broker gives no user any groups, as a sentence for people. Null if it takes them from tokens. */
     groupAclWarning: nullable(string),
-    /** Why a member of a group could escape a DENY for it. Null if not, and before 0.7.0. */
+    /** Why a member of a group could escape a DENY for it. Null if none could. */
     groupDenyWarning: tagged(0, withDefault(nullable(string), null)),
   },
 );

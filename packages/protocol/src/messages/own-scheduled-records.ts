@@ -14,12 +14,10 @@ export const listScheduledRecordsRequest = message(
   {
     /** Null selects all schedule topic partitions that this broker leads and the client is authorized to describe. */
     topics: nullable(array({ name: string, partitions: array(int32) })),
-    /** The maximum number of records per partition. 0 asks only for `stuckReason`; release 0.3.0 treats it as 1. */
+    /** The maximum number of records per partition. 0 asks only for `stuckReason`. */
     limit: int32,
     timeoutMs: int32,
-    /** Releases before 0.5.0 ignore it. They have no repeating records. */
     onlyRepeating: tagged(ownTag, boolean),
-    /** Releases before 0.6.0 ignore this field and the following ones. */
     omitsRepeating: tagged(ownTag + 1, boolean),
     /**
      * Lists the undelivered records at these offsets of a single partition, without their sizes and attempts. With a `limit` of
@@ -65,7 +63,7 @@ export const listScheduledRecordsResponse = message(
           /** Set for a cron schedule that is probably a mistake. It includes the next times. */
           warning: tagged(ownTag + 3, withDefault(nullable(string), null)),
         }),
-        /** Why some due records are not being delivered. It can accompany an error. Release 0.3.0 never sets it. */
+        /** Why some due records are not being delivered. It can accompany an error. */
         stuckReason: tagged(0, withDefault(nullable(string), null)),
         /**
          * The number of all pending records, not only those listed. −1 if the request's `limit` is 0 or the broker runs an older

@@ -47,9 +47,9 @@ export const forwardToRegistryRequest = message(
     principalType: string,
     principalName: string,
     address: string,
-    /** The user's groups. Empty below `jackdaw.version` 5. */
+    /** The user's groups. */
     groups: tagged(0, array(string)),
-    /** The `sub` claim of the user's access token, for the audit trail. Empty if there is none, and before 0.7.0. */
+    /** The `sub` claim of the user's access token, for the audit trail. Empty if there is none. */
     tokenSubject: tagged(1, string),
   },
 );

@@ -101,7 +101,7 @@ export const updateShareLocksRequest = message(
           deliveryCountLimit: withDefault(int16, 0),
           /** Why the delivery failed. It is added to the dead letter, if the record becomes one. */
           errorMessage: withDefault(nullable(string), null),
-          /** True for a release that uses no attempt. It needs `jackdaw.version` 5. */
+          /** True for a release that uses no attempt. */
           isPostponed: tagged(0, withDefault(boolean, false)),
           /** How long a renewed lock lasts, or 0 for the group's duration. */
           lockMs: tagged(1, withDefault(int32, 0)),

@@ -23,7 +23,7 @@ import {
 const describeKey = 20_084;
 const alterKey = 20_085;
 
-/** A state's wire value is its index. Only release 0.6.0 reports `dead`, for a record that `isDying`. */
+/** A state's wire value is its index. Brokers never report `dead`. */
 export const shareRecordStates = ['waiting', 'running', 'backoff', 'dead', 'finished'] as const;
 /** How a finished record has ended. A `failed` one was rejected, or had no attempts left. The wire value is the index. */
 export const shareRecordOutcomes = ['unknown', 'completed', 'removed', 'failed'] as const;
@@ -42,7 +42,7 @@ export const describeShareRecordsRequest = message(
     fromOffset: int64,
     /** 0 asks only for `isQueue` and `isOrdered`, which any broker knows. */
     maxRanges: int32,
-    /** Splits the finished ranges by their outcomes. Release 0.6.0 ignores it. */
+    /** Splits the finished ranges by their outcomes. */
     includesOutcomes: tagged(ownTag, boolean),
   },
 );

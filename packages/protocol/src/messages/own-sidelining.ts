@@ -1,6 +1,5 @@
 /**
  * Jackdaw-specific messages for sidelined brokers, which keep replicating but neither lead nor join ISRs that can spare them.
- * All require `jackdaw.version` 5.
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';

@@ -1,6 +1,6 @@
 /**
  * The metadata records of tiered storage, and UpdateTiers, with which brokers change them. They are Jackdaw-specific, with keys
- * far above Kafka's, and require `jackdaw.version` 3.
+ * far above Kafka's.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, boolean, int16, int64, int8, message, nullable, string, uuid } from '../schema.ts';

@@ -42,6 +42,7 @@ export const describeTopicUsageRequest = message(
   {
     /** Null selects all topics, without their users. The response omits topics that are unknown or may not be described. */
     topics: nullable(array(string)),
+    /** Only a 0.8.0 broker reads it: without it, that broker omits the dependents. */
     wantsDependents: tagged(ownTag, boolean),
   },
 );
@@ -82,7 +83,7 @@ export const describeTopicUsageResponse = message(
       /** What needs the topic, even without using it. `kind` is an index into `topicDependentKinds`. */
       dependents: tagged(ownTag, array({ kind: int8, name: nullable(string) })),
     }),
-    /** True if the request asked for the dependents. Release 0.7.0 does not know them. */
+    /** Always true. Only a 0.8.0 client reads it: without it, that client reports the dependents as unknown. */
     hasDependents: tagged(ownTag, boolean),
   },
 );

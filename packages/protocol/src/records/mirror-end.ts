@@ -1,5 +1,5 @@
 /**
- * The control record that ends the copied part of a mirrored partition. It requires `jackdaw.version` 3.
+ * The control record that ends the copied part of a mirrored partition.
  *
  * Its batch has a reserved producer id, which makes every replica forget the source cluster's producers. Its value is {version
  * int16, tag int32}. Clients skip it, like every control record of an unknown type.

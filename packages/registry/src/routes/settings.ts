@@ -12,7 +12,6 @@ import {
   ownConfig,
   ownMode,
   RegistryError,
-  registryErrors,
   scopeOf,
   setConfig,
   setMode,
@@ -24,18 +23,6 @@ import {
 import { expectAuthorized, expectImportAuthorized } from '../authorization.ts';
 import { isTrue, subjectOf, type Call, type Route } from '../call.ts';
 import type { RegistryPermission } from '../host.ts';
-
-/** The settings that a 0.3.0 broker ignores. As the leader, it would register schemas without the configured rules. */
-const newSettings = [
-  'alias',
-  'validateNewSchemas',
-  'compatibilityPolicy',
-  'compatibilityGroup',
-  'defaultMetadata',
-  'overrideMetadata',
-  'defaultRuleSet',
-  'overrideRuleSet',
-] as const;
 
 export const settingRoutes: readonly Route[] = ['', '/:subject'].flatMap((scope): readonly Route[] => [
   { method: 'GET', path: `/config${scope}`, read: readConfig },
@@ -74,10 +61,6 @@ function changeConfig(state: RegistryState, call: Call): Decision<object> {
   const alias = 'alias' in change ? change['alias'] : ownConfig(state, scope)?.alias;
   if (typeof alias === 'string' && alias !== '') expectAuthorized(call, 'read', aliasedSubject(scope ?? '', alias));
   const { records, result } = setConfig(state, scope, change);
-  const before = ownConfig(state, scope);
-  const changed = newSettings.find((name) => JSON.stringify(result[name]) !== JSON.stringify(before?.[name]));
-  const reason = changed === undefined ? null : call.host.whyNoNewSetting(changed);
-  if (reason !== null) throw registryErrors.notPermitted(reason);
   const { compatibilityLevel, ...others } = result;
   return { records, result: { ...others, compatibility: compatibilityLevel } };
 }

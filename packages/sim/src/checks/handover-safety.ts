@@ -4,8 +4,7 @@
  * - NoAppendAfterSuccessor: a leader appends nothing in its epoch once it knows that another replica was elected.
  * - HandoverEnds: a replica takes up its role after 1 s without progress, and after 20 s at the latest, or 5 s if the old leader
  *   is sidelined for a fault.
- * - BacklogBeforeElection: a stopping leader has sent its backlog before the election, so that even a successor of release 0.7.0
- *   would wait long enough. Checked only in runs that promise it.
+ * - BacklogBeforeElection: a stopping leader has sent its backlog before the election. Checked only in runs that promise it.
  * - FailoverDoesNotWait: no replica waits for a dead leader. Checked only in runs that promise it.
  */
 import type { Partition } from '@jackdaw/broker';

@@ -61,8 +61,7 @@ for (const [kind, send] of Object.entries(producers)) {
         assert.ok(replica !== undefined);
         const batches = batchesOnDisk(cluster.node(2), replica, 0);
         const notes = batches.filter((batch) => isControlBatch(batch, 0) && readNote(batch)?.kind === 'written');
-        // One offset separates the orphans from the retry, which release 0.3.0 needs in order to tell them apart.
-        const expected = [...[0, 1, 2].slice(0, orphans), orphans + 1, orphans + 2, orphans + 3];
+        const expected = Array.from({ length: orphans + 3 }, (_, offset) => offset);
         assert.deepEqual(
           notes.map((batch) => batchBaseOffset(batch, 0)),
           expected,

@@ -9,7 +9,6 @@ import { commitForBroker } from '../08-offset-commit.ts';
 import { fetchOffsetsForBroker } from '../09-offset-fetch.ts';
 import { describeGroupsForBroker } from '../15-describe-groups.ts';
 import { addPartitionsToTransactions } from '../24-add-partitions-to-txn.ts';
-import { describeLogDirs } from '../35-describe-log-dirs.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { fenceSchedules } from '../../features/schedule/api/schedule-disabling.ts';
 import { alterShareOffsetsForBroker } from '../91-share-group-offsets.ts';
@@ -55,7 +54,6 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
       peerHandler(peerApis.readSchemaLog, (request) => broker.features.registry.readLog(request)),
       peerHandler(peerApis.forwardToRegistry, (request) => broker.features.registry.handleForwarded(request)),
       peerHandler(peerApis.offsetCommit, (request) => commitForBroker(broker, request, peerApis.offsetCommit.apiVersion)),
-      peerHandler(peerApis.describeLogDirs, (request) => describeLogDirs(broker, request)),
       peerHandler(peerApis.fenceSchedules, (request) => fenceSchedules(broker, request)),
       peerHandler(peerApis.describeMirrors, (request) => broker.features.mirrors.describe(request)),
       peerHandler(peerApis.offsetFetch, (request) => fetchOffsetsForBroker(broker, request, peerApis.offsetFetch.apiVersion)),

@@ -1,12 +1,9 @@
 /**
- * Checks shared by CreateAcls and DeleteAcls. Both need a feature level that supports ACL records, and respond once this broker
- * has applied the change. Without an authorizer, Kafka clients get SECURITY_DISABLED, but Jackdaw's tools may create ACLs in
- * advance.
+ * Checks shared by CreateAcls and DeleteAcls. Both respond once this broker has applied the change. Without an authorizer,
+ * Kafka clients get SECURITY_DISABLED, but Jackdaw's tools may create ACLs in advance.
  */
-import { jackdawLevels } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
-import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
 import type { RequestError } from '../dispatch/handler.ts';
 
 /** Bounds the wait for this broker's metadata, because another client may undo the change before it is seen here. */
@@ -19,8 +16,6 @@ interface AclRequest {
 
 /** Returns the reason why ACLs cannot be changed, or null if they can. */
 export function checkAclChange(broker: BrokerServices, { withoutAuthorizer }: AclRequest): RequestError | null {
-  if (!broker.access.isEnabled && !withoutAuthorizer) {
-    return { errorCode: ErrorCode.SECURITY_DISABLED, errorMessage: 'No Authorizer is configured.' };
-  }
-  return checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'changing ACLs');
+  if (broker.access.isEnabled || withoutAuthorizer) return null;
+  return { errorCode: ErrorCode.SECURITY_DISABLED, errorMessage: 'No Authorizer is configured.' };
 }

@@ -4,19 +4,17 @@
  * A token represents the principal that requested it, so the caller must be authenticated. It must not have authenticated with
  * a token, or a stolen token could be renewed forever (KIP-48).
  */
-import { jackdawLevels } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
 import type { ControllerApi } from '../../core/quorum/controller-client.ts';
 import { anonymous, principalText } from '../../core/security/principal.ts';
-import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
 import type { RequestContext } from '../dispatch/handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 
 /** Returns the error code to reject the request with, or NONE. */
-export function checkTokenRequest(broker: BrokerServices, { connection: { principal } }: RequestContext): ErrorCode {
+export function checkTokenRequest({ connection: { principal } }: RequestContext): ErrorCode {
   if (principal === anonymous || principal.isTokenAuthenticated) return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
-  return checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'delegation tokens')?.errorCode ?? ErrorCode.NONE;
+  return ErrorCode.NONE;
 }
 
 /** Forwards the request to the controller with the client's principal. */

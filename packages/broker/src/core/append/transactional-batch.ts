@@ -2,7 +2,6 @@
 import { expectDefined } from '@jackdaw/base';
 import type { Verification } from '@jackdaw/log';
 import { batchBaseSequence, batchProducerEpoch, batchProducerId, ErrorCode, errorName } from '@jackdaw/protocol';
-import { checkTransactionsEnabled } from '../transactions/transactions-enabled.ts';
 import { firstVersionThatAddsPartitions, produceErrorOf } from '../transactions/verify-transaction.ts';
 import type { AppendRequest } from './append-request.ts';
 import { ownerOf, writeBatch, type CheckedBatch } from './write-batch.ts';
@@ -11,8 +10,6 @@ import { ownerOf, writeBatch, type CheckedBatch } from './write-batch.ts';
 export function appendTransactional(request: AppendRequest, batch: CheckedBatch): void {
   const { broker, body, version, firstBatches } = request;
   const { leaderPartition, valid, result } = batch;
-  const disabled = checkTransactionsEnabled(broker);
-  if (disabled !== null) return result.fail(produceErrorOf(disabled.errorCode, version), disabled.errorMessage);
   // Kafka returns this error for a transactional batch without a transactional id.
   if (body.transactionalId === null) return result.fail(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   const producerId = batchProducerId(valid.batches, 0);

@@ -6,14 +6,8 @@ import { linkListenerName } from '@jackdaw/metadata';
 import { maxDirectBatchBytes } from '@jackdaw/protocol';
 import type { Connection } from '../net/connection.ts';
 
-/**
- * Matches the client software of consoles and gateways that accept a size in place of a large first batch. Releases before 0.4.0
- * expect the whole batch.
- */
-const sizeAwareSoftware = /^jackdaw (?!0\.[0-3]\.)/;
-
 /** Returns the size above which only the prefix of a fetch's first batch is sent, or undefined if there is no such limit. */
 export function firstBatchLimitOf({ listenerName, clientSoftware }: Connection, requestedBytes: number): number | undefined {
-  if (listenerName !== linkListenerName || !sizeAwareSoftware.test(clientSoftware)) return undefined;
+  if (listenerName !== linkListenerName || !clientSoftware.startsWith('jackdaw ')) return undefined;
   return Math.max(maxDirectBatchBytes, requestedBytes);
 }

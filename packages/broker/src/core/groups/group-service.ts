@@ -15,14 +15,7 @@ import type {
   StateMemory,
   StreamsGroupConfig,
 } from '@jackdaw/coordinator';
-import {
-  jackdawLevel,
-  jackdawLevels,
-  type ConfigView,
-  type MetadataDelta,
-  type MetadataImage,
-  type NumberKey,
-} from '@jackdaw/metadata';
+import type { ConfigView, MetadataDelta, MetadataImage, NumberKey } from '@jackdaw/metadata';
 import { consumerGroupMetadataKey, ErrorCode, streamsGroupMetadataKey } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Coordinator } from '../coordinators/coordinator.ts';
@@ -41,8 +34,6 @@ export interface GroupServiceOptions extends RuntimeOptions {
   readonly random: Randomness;
   readonly config: GroupConfig;
   readonly addedPartitions?: () => AddedPartitionsMode;
-  readonly supportsLiveResets?: () => boolean;
-  readonly supportsSkippedRanges?: () => boolean;
   /** If omitted, the default limits apply. */
   readonly limits?: Limits;
   /** If omitted, memory is not limited. */
@@ -171,8 +162,6 @@ export class GroupService implements Coordinator {
       },
       config,
       addedPartitions: this.#options.addedPartitions,
-      supportsLiveResets: this.#options.supportsLiveResets,
-      supportsSkippedRanges: this.#options.supportsSkippedRanges,
       limits: this.#options.limits,
       memory: this.#options.memory,
       consumerConfigOf,
@@ -200,8 +189,7 @@ function memberUuid(random: Randomness): string {
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
-export function addedPartitionsModeOf(image: MetadataImage, view: ConfigView): AddedPartitionsMode {
-  if (jackdawLevel(image) < jackdawLevels.since060) return 'untracked';
+export function addedPartitionsModeOf(view: ConfigView): AddedPartitionsMode {
   return view.boolean('jackdaw.group.added.partitions.from.start') ? 'from-start' : 'from-reset';
 }
 

@@ -2,12 +2,12 @@
  * Derives from the broker config and the feature levels whether streams groups (KIP-1071) are enabled, and each group's settings.
  */
 import type { StreamsGroupConfig } from '@jackdaw/coordinator';
-import { configResourceTypes, groupNumber, groupOverride, streamsVersionFeature, supportsStreamsGroups } from '@jackdaw/metadata';
+import { configResourceTypes, groupNumber, groupOverride, streamsVersionFeature } from '@jackdaw/metadata';
 import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
 
 /** Returns why streams groups are disabled, or null if they are enabled. */
 export function reasonStreamsGroupsDisabled(image: MetadataImage, view: ConfigView): string | null {
-  if (!supportsStreamsGroups(image))
+  if ((image.features.get(streamsVersionFeature) ?? 0) === 0)
     return `Streams groups need ${streamsVersionFeature} 1. Run jackdaw cluster features upgrade.`;
   const protocolsKey = 'group.coordinator.rebalance.protocols';
   return view.list(protocolsKey).includes('streams') ? null : `Streams groups are disabled. Add streams to ${protocolsKey}.`;

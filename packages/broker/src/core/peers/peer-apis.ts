@@ -56,9 +56,22 @@ function ofKafka<Request, RequestDraft, Response, ResponseDraft>({
 }
 
 export const peerApis = {
-  // The following APIs require `jackdaw.version` 1.
   writeTxnMarkers: ofKafka(apis.writeTxnMarkers),
   addPartitionsToTxn: ofKafka(apis.addPartitionsToTxn),
+  describeGroups: ofKafka(apis.describeGroups),
+  readSchemaLog: api(readSchemaLogKey, readSchemaLogRequest, readSchemaLogResponse),
+  forwardToRegistry: api(forwardToRegistryKey, forwardToRegistryRequest, forwardToRegistryResponse),
+  offsetCommit: ofKafka(apis.offsetCommit),
+  fenceSchedules: api(fenceSchedulesKey, fenceSchedulesRequest, fenceSchedulesResponse),
+  describeMirrors: ofKafka(apis.describeMirrors),
+  offsetFetch: ofKafka(apis.offsetFetch),
+  alterShareGroupOffsets: ofKafka(apis.alterShareGroupOffsets),
+  measureOffsets: api(measureOffsetsKey, measureOffsetsRequest, measureOffsetsResponse),
+  readSharePositions: api(readSharePositionsKey, readSharePositionsRequest, readSharePositionsResponse),
+  cutBackup: api(cutBackupKey, cutBackupRequest, cutBackupResponse),
+  uploadBackup: api(uploadBackupKey, uploadBackupRequest, uploadBackupResponse),
+  describeBackup: ofKafka(apis.describeBackup),
+  listClassicConsumers: api(listClassicConsumersKey, listClassicConsumersRequest, listClassicConsumersResponse),
   // The following APIs require `share.version` 1.
   listOffsets: ofKafka(apis.listOffsets),
   initializeShareGroupState: ofKafka(apis.initializeShareGroupState),
@@ -69,22 +82,4 @@ export const peerApis = {
   // The following APIs require `share.version` 2.
   produce: ofKafka(apis.produce),
   shareAcknowledge: ofKafka(apis.shareAcknowledge),
-  // The following APIs require `jackdaw.version` 2.
-  describeGroups: ofKafka(apis.describeGroups),
-  readSchemaLog: api(readSchemaLogKey, readSchemaLogRequest, readSchemaLogResponse),
-  forwardToRegistry: api(forwardToRegistryKey, forwardToRegistryRequest, forwardToRegistryResponse),
-  offsetCommit: ofKafka(apis.offsetCommit),
-  describeLogDirs: ofKafka(apis.describeLogDirs),
-  // The following APIs require `jackdaw.version` 3.
-  fenceSchedules: api(fenceSchedulesKey, fenceSchedulesRequest, fenceSchedulesResponse),
-  describeMirrors: ofKafka(apis.describeMirrors),
-  offsetFetch: ofKafka(apis.offsetFetch),
-  alterShareGroupOffsets: ofKafka(apis.alterShareGroupOffsets),
-  measureOffsets: api(measureOffsetsKey, measureOffsetsRequest, measureOffsetsResponse),
-  readSharePositions: api(readSharePositionsKey, readSharePositionsRequest, readSharePositionsResponse),
-  cutBackup: api(cutBackupKey, cutBackupRequest, cutBackupResponse),
-  uploadBackup: api(uploadBackupKey, uploadBackupRequest, uploadBackupResponse),
-  describeBackup: ofKafka(apis.describeBackup),
-  // The following API requires `jackdaw.version` 7.
-  listClassicConsumers: api(listClassicConsumersKey, listClassicConsumersRequest, listClassicConsumersResponse),
 };

@@ -53,11 +53,8 @@ export const controllerApis = {
   /** Handled by the quorum leader, not by the controller's state machine. */
   describeQuorum: ofKafka(apis.describeQuorum),
   allocateProducerIds: ofKafka(apis.allocateProducerIds),
-  /** Used only when all brokers support `jackdaw.version`. */
   updateFeatures: ofKafka(apis.updateFeatures),
-  /** Requires `jackdaw.version` 1. */
   alterPartitionReassignments: ofKafka(apis.alterPartitionReassignments),
-  /** This and the following APIs require `jackdaw.version` 1. */
   createAcls: ofKafka(apis.createAcls),
   deleteAcls: ofKafka(apis.deleteAcls),
   createDelegationToken: ofKafka(apis.createDelegationToken),
@@ -68,14 +65,11 @@ export const controllerApis = {
   assignReplicasToDirs: ofKafka(apis.assignReplicasToDirs),
   /** Used by a node that has no id yet. */
   allocateNodeId: api(allocateNodeIdKey, allocateNodeIdRequest, allocateNodeIdResponse),
-  /** Requires `jackdaw.version` 2. */
   registerFirstUsers: api(registerFirstUsersKey, registerFirstUsersRequest, registerFirstUsersResponse),
   importUsers: ofKafka(apis.importUsers),
-  /** This and the next two require `jackdaw.version` 3. */
   alterMirrorTopics: ofKafka(apis.alterMirrorTopics),
   updateTiers: api(updateTiersKey, updateTiersRequest, updateTiersResponse),
   confirmBackup: api(confirmBackupKey, confirmBackupRequest, confirmBackupResponse),
-  /** This and the next require `jackdaw.version` 5. */
   sidelineBroker: ofKafka(apis.sidelineBroker),
   describeSickBrokers: ofKafka(apis.describeSickBrokers),
   /** Voter changes are handled by the quorum leader, and require `kraft.version` 1. */

@@ -51,7 +51,7 @@ function isOn(presence: Presence, nodeId: NodeId, { directoryId }: NodeStream): 
   return typeof presence === 'object' && presence?.nodeId === nodeId && presence.directoryId === directoryId;
 }
 
-/** Whether two streams belong to the same process. Release 0.2.0 sends no incarnation id, so it is compared by address. */
+/** Whether two streams belong to the same process. A 0.8.0 node sends no incarnation id until it has loaded its metadata. */
 export function isSame(one: NodeStream, other: NodeStream): boolean {
   if (one.incarnationId !== '' && other.incarnationId !== '') return one.incarnationId === other.incarnationId;
   return one.address === other.address;

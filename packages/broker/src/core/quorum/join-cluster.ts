@@ -211,8 +211,6 @@ async function queryQuorum(
   if (result === 'refused') return none('connection refused');
   if (result === 'failed')
     return none('no broker responded; the address must be that of a controller listener, by default port 9192');
-  if (result.features === undefined || result.features.length === 0)
-    return none('it runs release 0.1.0: set controller.quorum.voters');
   if (!result.quorum || result.quorum.voters.length === 0) return none('it is also waiting for a quorum');
   return { address, clusterId: result.clusterId, view: result.quorum };
 }

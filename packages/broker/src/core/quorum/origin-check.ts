@@ -43,7 +43,7 @@ interface Label extends History {
   readonly restoreOptions: string;
 }
 
-/** The gRPC header that describes the origin of the sender's metadata. Release 0.4.0 neither sends nor reads it. */
+/** The gRPC header that describes the origin of the sender's metadata. */
 const originHeader = 'jackdaw-origin';
 const rejectionText = 'the peer was restored from a backup: ';
 /**

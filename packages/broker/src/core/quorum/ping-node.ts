@@ -28,7 +28,7 @@ export async function pingNode(rpc: RpcNetwork, address: string, { timeoutMs, ..
 export interface NodeIdentity {
   readonly nodeId: NodeId;
   readonly incarnationId: string;
-  /** The id of the directory that stores its vote, or '' for release 0.1.0. */
+  /** The id of the directory that stores its vote. */
   readonly directoryId: string;
 }
 

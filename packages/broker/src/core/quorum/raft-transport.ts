@@ -32,8 +32,7 @@ export interface RaftTransportOptions {
   readonly nodeId: NodeId;
   /** Returns this node's address, for peers that do not have it as a voter, or '' until it is known. */
   readonly ownAddress: () => string;
-  /** Returns this process's incarnation id, or null while the cluster may have nodes that do not support it. */
-  readonly incarnationId: () => string | null;
+  readonly incarnationId: string;
   /** Returns the cluster id, or '' until it is known. */
   readonly clusterId: () => string;
   /** Returns a broker's registered `host:port`, or null if it is not registered. */
@@ -134,7 +133,7 @@ export class RaftTransport {
     if (!this.maySend()) return;
     this.messagesOut++;
     const frame = frameOf(message);
-    if (frame.directoryId !== null) frame.incarnationId = this.#options.incarnationId();
+    if (frame.directoryId !== null) frame.incarnationId = this.#options.incarnationId;
     const { to, toDirectoryId } = message;
     const link = this.#links.get(to);
     const isReached = link !== undefined && link.reachedAt !== null;

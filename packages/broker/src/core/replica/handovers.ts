@@ -8,7 +8,7 @@
  * To the protocol, a replica that defers a change is one that gets its metadata late, so the commit rule needs no new argument.
  */
 import { assert, buggify, Slices, sometimes, type Clock, type NodeId, type Offset, type Scheduler } from '@jackdaw/base';
-import { supportsHandover, type MetadataImage } from '@jackdaw/metadata';
+import type { MetadataImage } from '@jackdaw/metadata';
 import {
   Handover,
   handoverStallMs,
@@ -101,10 +101,10 @@ export class Handovers {
    * too.
    */
   async whenFinished(deadlineMs: number, isLetGo: boolean): Promise<void> {
-    const { clock, scheduler, replicas, image } = this.#options;
+    const { clock, scheduler, replicas } = this.#options;
     const electionsDueMs = isLetGo ? clock.monotonicMs() + handoverStallMs : -Infinity;
     const isLeading = (): boolean => [...replicas.partitions()].some(({ leader }) => (leader?.committedIsr.size ?? 0) > 1);
-    for (let nowMs = clock.monotonicMs(); nowMs < deadlineMs && supportsHandover(image()); nowMs = clock.monotonicMs()) {
+    for (let nowMs = clock.monotonicMs(); nowMs < deadlineMs; nowMs = clock.monotonicMs()) {
       const hasLingered = nowMs - this.#lastResignedMs >= lingerMs;
       if (this.isIdle && hasLingered && (nowMs >= electionsDueMs || !isLeading())) return;
       await sleep(scheduler, 5 * pollMs);
@@ -125,7 +125,7 @@ export class Handovers {
     const isElection = state.leader !== (last?.state.leader ?? replica.leaderId);
     const isSuperseded = last === undefined && !isElection && handover?.machine.isSupersededBy(state.leaderEpoch) === true;
     if (isSuperseded) sometimes('broker: leader is elected again before it has seen its successor');
-    else if (last === undefined && !(isElection && supportsHandover(image()))) return false;
+    else if (last === undefined && !isElection) return false;
     if (last !== undefined && isElection) sometimes('broker: another election during a handover');
     if (isElection && replica.leader !== null) {
       const isPlanned = causeOf(image(), nodeId, state) === 'planned';

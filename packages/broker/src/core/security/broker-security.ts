@@ -63,7 +63,6 @@ export class BrokerSecurity {
   readonly #timers: Timer[] = [];
   readonly #closed = new AbortController();
   #layers: object;
-  #users: ConfiguredUsers | null = null;
 
   /** Throws if the certificates cannot be read. */
   constructor(config: BrokerConfig, platform: Platform, log: SecurityLog) {
@@ -78,8 +77,6 @@ export class BrokerSecurity {
     this.links = linkSecurityOf(config, () => this.#open(config.controllerListener.name), log);
     for (const name of this.#contexts.keys()) this.#warnIfExpiring(name);
     if (this.#contexts.size > 0) this.#timers.push(setRepeating(platform.scheduler, refreshMs, () => this.#refresh()));
-    if (config.listeners.some(({ protocol }) => protocol.startsWith('SASL')))
-      this.#timers.push(setRepeating(platform.scheduler, dayMs, () => this.#warnAboutConfiguredUsers()));
   }
 
   /** The platform with this node's settings applied to its inter-broker RPC. */
@@ -91,9 +88,8 @@ export class BrokerSecurity {
     return { ...this.#platform, rpc: configured({ security: this.links, isReplicationLean, dns }) };
   }
 
-  guardOf(listener: ListenerConfig, users: ConfiguredUsers, image: () => MetadataImage): Promise<ListenerGuard | null> {
+  guardOf(listener: ListenerConfig, users: ConfiguredUsers): Promise<ListenerGuard | null> {
     const { clock, scheduler } = this.#platform;
-    this.#users = users;
     return openGuard(listener, new ListenerSettings(this.#config.view, listener.name), {
       contexts: this.#contexts.get(listener.name) ?? null,
       services: {
@@ -101,7 +97,6 @@ export class BrokerSecurity {
         timers: scheduler,
         users,
         log: this.#log,
-        image,
         proxy: this.#config.proxy,
         closed: this.#closed.signal,
       },
@@ -152,12 +147,6 @@ export class BrokerSecurity {
   close(): void {
     this.#closed.abort();
     for (const timer of this.#timers) timer.cancel();
-  }
-
-  /** Repeats the startup warning about configured users for as long as it applies. */
-  #warnAboutConfiguredUsers(): void {
-    const warning = this.#users?.warning() ?? null;
-    if (warning !== null) this.#log.warn({}, warning);
   }
 
   #openHttp(name: string): HttpTls {

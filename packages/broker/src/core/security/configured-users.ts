@@ -3,13 +3,12 @@
  * `user_<name>="password"`. They make it possible to log in to a new cluster before any user has been created.
  *
  * The brokers import these users into the metadata once in the cluster's lifetime. From then on they are ordinary users, and
- * the config file is ignored (`metadata/access/first-users.ts`). Clients are served only after the import. Below the feature
- * level that supports it, each broker keeps authenticating the users in its own config.
+ * the config file is ignored (`metadata/access/first-users.ts`). Clients are served only after the import.
  */
 import { Buffer } from 'node:buffer';
-import { abridged, type Timers } from '@jackdaw/base';
+import type { Timers } from '@jackdaw/base';
 import { minScramIterations, saltedPassword, scramKeys } from '@jackdaw/client/security';
-import { jackdawLevel, jackdawLevels, canImportUsers, scramMechanisms, type MetadataImage } from '@jackdaw/metadata';
+import { canImportUsers, scramMechanisms, type MetadataImage } from '@jackdaw/metadata';
 import { layeredCredentials, type CredentialStore, type ScramCredential, type ScramMechanism } from './credentials.ts';
 import { saltFor } from './scram-salts.ts';
 
@@ -104,15 +103,6 @@ export class ConfiguredUsers {
     return this.#pendingImport;
   }
 
-  /** Returns a warning for operators while the configured users have not been imported, or null. */
-  warning(): string | null {
-    if (this.#users.size === 0 || jackdawLevel(this.#image) >= jackdawLevels.guarded) return null;
-    return (
-      `anyone who knows the configured password of ${this.#namesOf()} can log in, even after the user is deleted. Once ` +
-      'every broker runs this release, import these users into the cluster: jackdaw cluster features upgrade'
-    );
-  }
-
   #retry(error: unknown): void {
     this.#options.log.warnRateLimited({ err: error }, 'failed to import the configured users into the cluster; retrying');
     this.#isRetrying = true;
@@ -133,13 +123,12 @@ export class ConfiguredUsers {
    */
   #isConfigInEffect(user: string): boolean {
     if (!this.#isCaughtUp) return false;
-    if (jackdawLevel(this.#image) < jackdawLevels.guarded) return true;
     return !this.#image.access.users.has(user) && canImportUsers(this.#image, this.#options.brokerEpoch());
   }
 
   get #isSettled(): boolean {
     const image = this.#image;
-    if (this.#users.size === 0 || jackdawLevel(image) < jackdawLevels.guarded) return true;
+    if (this.#users.size === 0) return true;
     if (!canImportUsers(image, this.#options.brokerEpoch())) return true;
     return image.firstUsersEnd !== null && this.#unknown().length === 0;
   }
@@ -163,8 +152,6 @@ export class ConfiguredUsers {
   #logStatusOnce(): void {
     if (this.#hasLoggedStatus || this.#users.size === 0) return;
     this.#hasLoggedStatus = true;
-    const warning = this.warning();
-    if (warning !== null) return this.#options.log.warn({}, warning);
     this.#warnAboutChangedPasswords().catch((error: unknown) =>
       this.#options.log.warn({ err: error }, 'failed to check the configured passwords'),
     );
@@ -193,11 +180,6 @@ export class ConfiguredUsers {
       `the configured password of ${users.join(', ')} differs from the one stored in the cluster, and SCRAM accepts only the ` +
         `stored one. To change it, run: jackdaw user password ${users[0]} --password-file FILE`,
     );
-  }
-
-  #namesOf(): string {
-    const names = [...new Set(Array.from(this.#users.values(), ({ name }) => name))];
-    return abridged(names, maxNames);
   }
 }
 

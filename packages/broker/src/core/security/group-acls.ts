@@ -1,22 +1,17 @@
 /** Detects that `Group:` ACLs are not enforced, or can be escaped. The cluster stores them anyway, so they can be prepared. */
-import { groupPrincipalPrefix, jackdawLevels, supportsGroupAcls, type AccessDelta, type MetadataImage } from '@jackdaw/metadata';
+import { groupPrincipalPrefix, type AccessDelta } from '@jackdaw/metadata';
 import { AclPermission } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import type { Notices } from '../../runtime/logging/notices.ts';
 import { ListenerSettings } from './listener-settings.ts';
 import { groupsClaimKey, groupsClaimOf, groupsRequiredKey, hasProvider } from './sasl-settings.ts';
 
-export const featureLevelWarning =
-  `Group: ACLs have no effect below the feature level jackdaw.version ${jackdawLevels.since060}; ` +
-  'run jackdaw cluster features upgrade';
-
 /** Returns null if this broker takes groups from tokens. */
-export function groupAclWarning({ view, listeners }: BrokerConfig, image: MetadataImage): string | null {
+export function groupAclWarning({ view, listeners }: BrokerConfig): string | null {
   const hasClaim = listeners.some(
     ({ name, protocol }) => protocol.startsWith('SASL') && groupsClaimOf(new ListenerSettings(view, name)) !== undefined,
   );
-  if (!hasClaim) return `Group: ACLs have no effect until ${groupsClaimKey} is set for a listener with OAUTHBEARER`;
-  return supportsGroupAcls(image) ? null : featureLevelWarning;
+  return hasClaim ? null : `Group: ACLs have no effect until ${groupsClaimKey} is set for a listener with OAUTHBEARER`;
 }
 
 /** Returns null unless a provider's tokens have groups on one listener, and some listener also accepts them without groups. */
@@ -42,10 +37,10 @@ export function groupDenyWarning({ view, listeners }: BrokerConfig): string | nu
 }
 
 /** Checks committed ACLs, which covers those from Kafka's tools and from mirrors, neither of which can show a warning. */
-export function warnAboutGroupAcls({ acls }: AccessDelta, config: BrokerConfig, image: MetadataImage, log: Notices): void {
+export function warnAboutGroupAcls({ acls }: AccessDelta, config: BrokerConfig, log: Notices): void {
   const ofGroups = [...acls.values()].filter((acl) => acl?.principal.startsWith(groupPrincipalPrefix) === true);
   if (ofGroups.length === 0 || config.listeners.length === 0) return;
   const hasDenial = ofGroups.some((acl) => acl?.permissionType === AclPermission.DENY);
-  const warning = groupAclWarning(config, image) ?? (hasDenial ? groupDenyWarning(config) : null);
+  const warning = groupAclWarning(config) ?? (hasDenial ? groupDenyWarning(config) : null);
   if (warning !== null) log.warnRateLimited({}, warning);
 }

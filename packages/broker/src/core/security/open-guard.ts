@@ -4,12 +4,9 @@
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import { withFallbackTrust, type HttpProxy } from '@jackdaw/client/security';
-import { supportsGroupAcls, type MetadataImage } from '@jackdaw/metadata';
 import type { ListenerConfig } from '../../runtime/config/network-config.ts';
 import type { ConfiguredUsers } from './configured-users.ts';
 import type { CredentialStore, ScramMechanism } from './credentials.ts';
-import { featureLevelWarning } from './group-acls.ts';
-import type { TokenRules } from './json-web-token.ts';
 import { KeySet } from './key-set.ts';
 import { ListenerGuard, type SecurityLog } from './listener-guard.ts';
 import type { ListenerSettings } from './listener-settings.ts';
@@ -27,7 +24,6 @@ export interface GuardServices {
   readonly timers: Timers;
   readonly users: Pick<ConfiguredUsers, 'credentialsFor'>;
   readonly log: SecurityLog;
-  readonly image: () => MetadataImage;
   readonly proxy: HttpProxy | undefined;
   /** Aborted when the broker shuts down. */
   readonly closed: AbortSignal;
@@ -112,14 +108,7 @@ function openMechanism(one: MechanismSettings, parts: MechanismParts): SaslMecha
     `apply; set ${groupsDelimiterKey} to its delimiter, or to none`;
   const onUnsplitGroups = (): void => services.log.warnRateLimited({}, unsplitWarning);
   const rules = { ...provider.rules, ...(!settings.isSet(groupsDelimiterKey) && { onUnsplitGroups }) };
-  return { maxReauthMs, provider, begin: () => oauthExchange({ keys, rules: effectiveRules(rules, services), wallMs }) };
-}
-
-/** Ignores groups until all brokers support them. Otherwise a user's permissions would depend on the broker. */
-function effectiveRules(rules: TokenRules, { image, log }: GuardServices): TokenRules {
-  if (rules.groupsClaim === undefined || supportsGroupAcls(image())) return rules;
-  log.warnRateLimited({}, featureLevelWarning);
-  return { ...rules, groupsClaim: undefined };
+  return { maxReauthMs, provider, begin: () => oauthExchange({ keys, rules, wallMs }) };
 }
 
 /**

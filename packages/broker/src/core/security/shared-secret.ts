@@ -24,8 +24,7 @@ const protocol = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', minVersion: 'TLSv1.2'
 export function sharedSecret({ username, password }: BrokerLogin, previousPassword: string | null): SharedSecret {
   const currentKey = deriveKey(username, password);
   const previousKey = previousPassword === null ? null : deriveKey(username, previousPassword);
-  // Release 0.3.0 knows only this PSK identity. During a password rotation it maps to the previous password's key, so that a
-  // 0.3.0 node keeps working until its first restart.
+  // During a password rotation, the two identities let a node accept both passwords: this one maps to the previous key.
   const oldest = createHash('sha256').update(username).digest('hex').slice(0, 32);
   const newest = `${oldest}-new`;
   const keys = new Map([

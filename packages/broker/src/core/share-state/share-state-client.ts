@@ -7,7 +7,7 @@
  */
 import { Backoff, type Clock, type NodeId, type Timers } from '@jackdaw/base';
 import { partitionFor, type ShareStateKey, shareStateKeyText, type StateBatch } from '@jackdaw/coordinator';
-import { coordinatorTopics, supportsJobControl, supportsJobFeatures, type MetadataImage } from '@jackdaw/metadata';
+import { coordinatorTopics, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, toErrorCode, type ReadShareGroupStateSummaryResponse } from '@jackdaw/protocol';
 import { TaskQueue } from '../../runtime/time/task-queue.ts';
 import { type PeerApi, peerApis } from '../peers/peer-apis.ts';
@@ -114,12 +114,7 @@ export class ShareStateClient {
   }
 
   async write({ groupId, topicId, partition }: ShareStateKey, { batches, ...state }: WrittenShareState): Promise<ErrorCode> {
-    // Release 0.5.0 stores no errors, and 0.4.0 no due times either. Their formats are kept while the cluster can roll back.
-    const image = this.#options.image();
-    const stateBatches = supportsJobControl(image)
-      ? batches
-      : batches.map((batch) => ({ ...batch, lastError: null, ...(!supportsJobFeatures(image) && { dueMs: 0, backoffMs: 0 }) }));
-    const partitions = [{ ...state, topicId, partition, stateBatches }];
+    const partitions = [{ ...state, topicId, partition, stateBatches: batches }];
     const [errorCode] = errorsOf(await this.#sendWithRetries({ api: peerApis.writeShareGroupState, groupId, partitions }));
     return errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
   }

@@ -1,7 +1,7 @@
 /**
  * Builds the load report in a heartbeat, for the balancer: disk space, produce latency and, on request, partition sizes.
  */
-import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
+import type { MetadataImage } from '@jackdaw/metadata';
 import type { DiskSpace, Fs, LogManager } from '@jackdaw/log';
 import type { LoadReport } from '../quorum/broker-lifecycle.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
@@ -13,9 +13,7 @@ export interface LoadSources {
   readonly produceLatency: RecentLatency;
 }
 
-/** Returns an empty report while the cluster may still contain 0.1.0 brokers. */
 export function loadReport({ broker, fs, produceLatency }: LoadSources, withSizes: boolean): LoadReport {
-  if (jackdawLevel(broker.image()) < jackdawLevels.elasticAndSecure) return {};
   const disks = disksOf(broker, fs);
   return {
     ...(disks.length > 0 && {

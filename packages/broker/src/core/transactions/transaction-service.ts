@@ -26,8 +26,6 @@ export interface TransactionServiceOptions extends RuntimeOptions {
   readonly sendMarkers: (order: MarkerRequest) => void;
   readonly findOpenPartitions: () => OpenPartitions;
   readonly onEvent: (event: TransactionEvent, partition: number) => void;
-  /** Called for each request that is rejected because the cluster does not support transactions yet. */
-  readonly onRejected: (reason: string) => void;
 }
 
 export class TransactionService implements Coordinator {
@@ -65,10 +63,6 @@ export class TransactionService implements Coordinator {
 
   shards(): Iterable<TransactionShard> {
     return this.#runtime.shards();
-  }
-
-  reportRejection(reason: string): void {
-    this.#options.onRejected(reason);
   }
 
   now(): Now {

@@ -7,7 +7,7 @@
  */
 import type { NodeId } from '@jackdaw/base';
 import { partitionFor, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
-import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
+import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, internalTopics, toErrorCode, zeroUuid, type OffsetFetchResponse } from '@jackdaw/protocol';
 import type { Connection } from '../net/connection.ts';
 import { peerApis } from '../peers/peer-apis.ts';
@@ -36,8 +36,7 @@ export async function maybeForwardOffsetFetch(
 ): Promise<GroupResponse | ErrorCode> {
   const { groupId, memberId } = requested.group;
   const isMember = connection.isGroupMember || (memberId ?? '') !== '';
-  const canForward = jackdawLevel(broker.image()) >= jackdawLevels.since040;
-  if (isMember || !isLibrdkafka(connection) || !canForward) return ErrorCode.NOT_COORDINATOR;
+  if (isMember || !isLibrdkafka(connection)) return ErrorCode.NOT_COORDINATOR;
   const partitions = broker.image().topicByName(internalTopics.consumerOffsets)?.partitions;
   if (partitions === undefined || !broker.workarounds.switches.tryAct('librdkafka-offset-fetch'))
     return ErrorCode.NOT_COORDINATOR;
@@ -68,8 +67,6 @@ async function fetchFrom(
     }));
   const request = { groups: [{ groupId: group.groupId, topics }], requireStable };
   const response = await broker.peers.call(coordinatorId, peerApis.offsetFetch, { request, timeoutMs });
-  // Up to 0.7.0, the coordinator ignored `requireStable` in a broker's request.
-  if (requireStable && !response.isStable) return ErrorCode.NOT_COORDINATOR;
   const [result] = response.groups;
   if (result === undefined || result.errorCode === ErrorCode.NOT_COORDINATOR) return retryError;
   if (result.errorCode !== ErrorCode.NONE) return toErrorCode(result.errorCode);

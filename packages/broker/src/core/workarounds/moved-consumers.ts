@@ -5,7 +5,7 @@
  */
 import { Slices, type EventLoop, type NodeId, type Timers } from '@jackdaw/base';
 import type { GroupShard } from '@jackdaw/coordinator';
-import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
+import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, internalTopics, type ListClassicConsumersResponse } from '@jackdaw/protocol';
 import { sleep } from '../../runtime/time/sleep.ts';
 import { peerApis } from '../peers/peer-apis.ts';
@@ -37,7 +37,6 @@ const everyConsumer: ConsumerFilter = () => true;
 /** Asks the coordinators of these partitions of `__consumer_offsets`. If one of them fails, the filter matches every fetch. */
 export async function findMovedConsumers(broker: AskingBroker, partitions: Iterable<number>): Promise<ConsumerFilter> {
   const image = broker.image();
-  if (jackdawLevel(image) < jackdawLevels.since080) return everyConsumer;
   const partitionsByLeader = new Map<NodeId, number[]>();
   for (const partition of partitions) {
     const leader = image.topicByName(internalTopics.consumerOffsets)?.partitions.get(partition)?.leader ?? -1;

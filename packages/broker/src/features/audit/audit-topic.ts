@@ -1,5 +1,5 @@
 /** Creates the audit topic, keeps its retention as configured, and appends to it through its leader. */
-import { auditTrailKey, configResourceTypes, isAuditTopic, supportsTopicConfig, type MetadataImage } from '@jackdaw/metadata';
+import { auditTrailKey, configResourceTypes, isAuditTopic, type MetadataImage } from '@jackdaw/metadata';
 import { auditTopic, encodeBatch, ErrorCode, errorName, type CreateTopicsRequestDraft } from '@jackdaw/protocol';
 import { peerApis } from '../../core/peers/peer-apis.ts';
 import type { PeerClient } from '../../core/peers/peer-client.ts';
@@ -58,9 +58,6 @@ export class AuditTopic {
 
   async create(): Promise<void> {
     const { image, config, expectedBrokers, createTopic } = this.#options;
-    if (!supportsTopicConfig(image(), auditTrailKey)) {
-      throw new Error('older brokers would not protect it; upgrade all of them, then run jackdaw cluster features upgrade');
-    }
     if (image().topicByName(auditTopic) !== null) {
       throw new Error('a client has created an ordinary topic with that name; copy its records if you need them, and delete it');
     }

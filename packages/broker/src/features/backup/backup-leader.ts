@@ -6,8 +6,7 @@
  * used to repack, and garbage is collected in the background.
  */
 import { errorMessageOf, expectDefined, exponentialBackoffMs, noOwner, rethrowIfAssertion, type Timer } from '@jackdaw/base';
-import { jackdawLevels, type MetadataDelta } from '@jackdaw/metadata';
-import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
+import type { MetadataDelta } from '@jackdaw/metadata';
 import { BackupFolder, type FolderAccess } from './points/backup-folder.ts';
 import type { BackupKey } from './points/backup-key.ts';
 import type { Bundle } from './points/catalog.ts';
@@ -131,8 +130,6 @@ export class BackupLeader {
 
   async #syncChain(): Promise<PointChain> {
     const { image } = this.#broker;
-    const levelError = checkFeatureLevel(jackdawLevels.since040, image(), 'backup');
-    if (levelError !== null) throw new Error(levelError.errorMessage);
     if (image().backupId === null) await this.#peers.confirmMetadata();
     const backupId = expectDefined(image().backupId, 'the controller has assigned a backup id');
     const chain = (this.#chain ??= new PointChain(this.#broker, new BackupFolder(this.#access, backupId)));

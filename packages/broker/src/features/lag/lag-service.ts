@@ -4,7 +4,6 @@
  */
 import { FairSemaphore, noOwner, Slices, type Timer } from '@jackdaw/base';
 import type { GroupShard } from '@jackdaw/coordinator';
-import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import type { BrokerFeature } from '../host/broker-feature.ts';
 import type { FeatureMetrics } from '../../runtime/metrics/family.ts';
 import { withPermit } from '../../runtime/time/permits.ts';
@@ -60,11 +59,6 @@ export class LagService implements BrokerFeature {
     this.traffic = new TrafficHistory(broker);
   }
 
-  /** Whether all brokers understand the requests that a measurement needs. */
-  get isSupported(): boolean {
-    return jackdawLevel(this.broker.image()) >= jackdawLevels.since040;
-  }
-
   get groups(): ReadonlyMap<string, TrackedGroup> {
     return this.#groups;
   }
@@ -93,9 +87,9 @@ export class LagService implements BrokerFeature {
     if (this.#isSampling) return;
     this.#isSampling = true;
     try {
-      if (this.isSupported) await this.#measureAll();
+      await this.#measureAll();
       const slices = new Slices('lag history', this.broker, { isPeriodic: true });
-      let total = this.isSupported ? noLag : unknownLag;
+      let total = noLag;
       this.#history.beginSample(this.broker.clock.wallMs());
       for (const group of this.#groups.values()) {
         const steps = group.sample();

@@ -6,11 +6,8 @@ import {
   auditTrailKey,
   configResourceTypes,
   effectiveTopicConfigText,
-  hasMirrorRecords,
   maxConfigValueLength,
   mirrorTopicConfigs,
-  mirrorTopicKeys,
-  supportsTopicConfig,
   validateTopicConfig,
 } from '@jackdaw/metadata';
 import type {
@@ -45,8 +42,7 @@ export class LocalCluster implements TargetCluster {
     this.#broker = broker;
     this.#groups = new LocalGroups(broker);
     this.configs = {
-      accepts: (name, value) =>
-        name !== auditTrailKey && supportsTopicConfig(broker.image(), name) && validateTopicConfig(name, value) === null,
+      accepts: (name, value) => name !== auditTrailKey && validateTopicConfig(name, value) === null,
       defaultOf: (name) => effectiveTopicConfigText(name, new Map(), broker.config.view),
     };
   }
@@ -137,9 +133,8 @@ export class LocalCluster implements TargetCluster {
     );
   }
 
-  async completeCopies(mirror: string, copies: readonly FinishedCopy[]): Promise<void> {
-    if (hasMirrorRecords(this.#broker.image())) return this.#alterCopies(mirror, 'complete', copies);
-    for (const { name } of copies) await this.changeTopic(name, new Map(mirrorTopicKeys.map((key) => [key, null])));
+  completeCopies(mirror: string, copies: readonly FinishedCopy[]): Promise<void> {
+    return this.#alterCopies(mirror, 'complete', copies);
   }
 
   async #alterCopies(mirror: string, action: 'finish' | 'complete', copies: readonly FinishedCopy[]): Promise<void> {
@@ -154,7 +149,7 @@ export class LocalCluster implements TargetCluster {
     return collectProgress(this.#broker, copies);
   }
 
-  groupOffsets(group: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[] | null> {
+  groupOffsets(group: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[]> {
     return this.#groups.offsetsOf(group, partitions);
   }
 

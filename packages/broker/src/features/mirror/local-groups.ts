@@ -4,7 +4,7 @@
 import { grouped } from '@jackdaw/base';
 import { KafkaError, type TopicPartition } from '@jackdaw/client';
 import { partitionFor } from '@jackdaw/coordinator';
-import { coordinatorTopics, hasMirrorRecords } from '@jackdaw/metadata';
+import { coordinatorTopics } from '@jackdaw/metadata';
 import type { GroupKey, LocalOffset } from '@jackdaw/mirror';
 import { ErrorCode, errorName, isError } from '@jackdaw/protocol';
 import { peerApis, type PeerApi } from '../../core/peers/peer-apis.ts';
@@ -30,8 +30,7 @@ export class LocalGroups {
     this.#broker = broker;
   }
 
-  async offsetsOf({ groupId, isShare }: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[] | null> {
-    if (!hasMirrorRecords(this.#broker.image())) return null;
+  async offsetsOf({ groupId, isShare }: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[]> {
     const offsets = isShare ? await this.#startOffsets(groupId, partitions) : await this.#committedOffsets(groupId, partitions);
     return offsets.filter(({ offset }) => offset >= 0);
   }
@@ -94,9 +93,6 @@ export class LocalGroups {
   }
 
   async #alterStartOffsets(groupId: string, offsets: readonly LocalOffset[]): Promise<number[]> {
-    if (!hasMirrorRecords(this.#broker.image())) {
-      throw new Error('copying a share group requires jackdaw.version 3; run jackdaw cluster features upgrade');
-    }
     const topics = this.#byTopic(offsets).map(({ name, items }) => ({
       topicName: name,
       partitions: items.map(({ partition, offset }) => ({ partitionIndex: partition, startOffset: offset })),

@@ -3,7 +3,6 @@
  */
 import { grouped } from '@jackdaw/base';
 import { mirrorTopicStatusOf, type MirrorTopicStatus } from '@jackdaw/client';
-import { hasMirrorRecords } from '@jackdaw/metadata';
 import type { CopyProgress, TopicCopy } from '@jackdaw/mirror';
 import { mirrorTopicStates } from '@jackdaw/protocol';
 import { peerApis } from '../../core/peers/peer-apis.ts';
@@ -30,13 +29,12 @@ export async function collectProgress(
   const partitions = copies.flatMap(({ name: topic }) =>
     Array.from(image().topicByName(topic)?.partitions ?? [], ([partition, { leader }]) => ({ topic, partition, leader })),
   );
-  const ask = hasMirrorRecords(image()) ? describeMirrors : describeLogDirs;
   const byLeader = grouped(
     partitions.filter(({ leader }) => leader >= 0),
     ({ leader }) => leader,
   );
   const results = await Promise.allSettled(
-    Array.from(byLeader, ([leader, leaderPartitions]) => ask(broker, leader, leaderPartitions)),
+    Array.from(byLeader, ([leader, leaderPartitions]) => describeMirrors(broker, leader, leaderPartitions)),
   );
   const reports = grouped(
     results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])),
@@ -60,26 +58,4 @@ async function describeMirrors(
   const request = { mirror: null, topics: [...new Set(leaderPartitions.map(({ topic }) => topic))] };
   const { mirrors } = await peers.call(leader, peerApis.describeMirrors, { request, timeoutMs });
   return mirrors.flatMap(({ topics }) => topics);
-}
-
-/** Below `jackdaw.version` 3, progress travels in tagged fields of DescribeLogDirs, which 0.3.0 brokers understand. */
-async function describeLogDirs(
-  { peers }: MirroringBroker,
-  leader: number,
-  leaderPartitions: readonly LeaderPartition[],
-): Promise<TopicReport[]> {
-  const topics = Array.from(
-    grouped(leaderPartitions, ({ topic }) => topic),
-    ([topic, ofTopic]) => ({ topic, partitions: ofTopic.map(({ partition }) => partition) }),
-  );
-  const { results } = await peers.call(leader, peerApis.describeLogDirs, { request: { topics, wantsMirrors: true }, timeoutMs });
-  const unknown = { lastContactAgeMs: -1, lagMs: -1, sourceIdleMs: -1 };
-  return results
-    .flatMap((directory) => directory.topics)
-    .map(({ name, partitions }) => ({
-      name,
-      partitions: partitions.flatMap(({ partitionIndex: partition, mirror }) =>
-        mirror === null ? [] : [{ partition, ...mirror, copiedEndOffset: mirror.logEndOffset, ...unknown }],
-      ),
-    }));
 }

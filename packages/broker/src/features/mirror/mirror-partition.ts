@@ -27,8 +27,6 @@ export interface MirrorPartitionOptions {
   readonly leader: PartitionLeader;
   /** Returns the topic's current configuration. */
   readonly config: () => Pick<TopicConfig, 'mirrored' | 'isCompacting' | 'deleteRetentionMs'>;
-  /** Whether every broker understands the end marker's own record type (`jackdaw.version` 3). */
-  readonly hasEndRecord: () => boolean;
   readonly wallMs: () => number;
   readonly onAppended?: (bytes: number) => void;
 }
@@ -191,25 +189,21 @@ export class MirrorPartition implements CopiedPartition {
     if (!this.mayAppend || this.#finishedAt !== null) return;
     const open = this.#options.replica.producers?.transactionalProducers() ?? [];
     // If this leader fails between the two appends, the abort markers tell its successor to write the end marker.
-    this.#appendMarkers(
-      open.map(({ producerId, producerEpoch }, i) => this.#txnMarker({ producerId, producerEpoch, isCommit: false }, i)),
-    );
+    this.#appendMarkers(open.map(({ producerId, producerEpoch }, i) => this.#abortMarker({ producerId, producerEpoch }, i)));
     this.#appendMarkers([this.#endMarker()]);
     this.#finishedAt = this.logEndOffset;
   }
 
   #endMarker(): Uint8Array {
-    const { hasEndRecord, wallMs } = this.#options;
-    // While 0.3.0 brokers may exist, write the end marker as a commit marker with the reserved producer id. That is the only form
-    // for which they reset their producer state.
-    if (!hasEndRecord()) return this.#txnMarker({ producerId: everyProducerId, producerEpoch: 0, isCommit: true }, 0);
+    const { wallMs } = this.#options;
     const { leaderEpoch, logEndOffset: baseOffset } = this;
     return encodeMirrorEnd({ producerId: everyProducerId, tag: this.#markerTag, timestamp: wallMs(), leaderEpoch, baseOffset });
   }
 
-  #txnMarker(marker: Pick<EndTxnMarker, 'producerId' | 'producerEpoch' | 'isCommit'>, offsetDelta: number): Uint8Array {
+  #abortMarker(marker: Pick<EndTxnMarker, 'producerId' | 'producerEpoch'>, offsetDelta: number): Uint8Array {
     return encodeEndTxnMarker({
       ...marker,
+      isCommit: false,
       coordinatorEpoch: this.#markerTag,
       timestamp: this.#options.wallMs(),
       leaderEpoch: this.leaderEpoch,

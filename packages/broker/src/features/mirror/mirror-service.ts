@@ -4,7 +4,6 @@
  */
 import { minOf, Slices } from '@jackdaw/base';
 import {
-  hasMirrorRecords,
   isMirrorConnectionKey,
   mirrorConfigKeys,
   type MetadataDelta,
@@ -259,12 +258,11 @@ export class MirrorService implements BrokerFeature {
   }
 
   #startCopy({ replica, leader }: Leadership, mirror: Mirror): CopyTask {
-    const { image, topicConfigs, platform, onCopied } = this.#broker;
+    const { topicConfigs, platform, onCopied } = this.#broker;
     const partition = new MirrorPartition({
       replica,
       leader,
       config: () => topicConfigs.of(replica.topicName),
-      hasEndRecord: () => hasMirrorRecords(image()),
       wallMs: () => platform.clock.wallMs(),
       onAppended: (bytes) => onCopied(mirror.definition.name, replica.topicId, bytes),
     });

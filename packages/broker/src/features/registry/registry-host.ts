@@ -4,7 +4,7 @@
  */
 import type { EventLoop, Limits, NodeId, Offset, Timers } from '@jackdaw/base';
 import { unavailable } from '@jackdaw/http';
-import { configResourceTypes, jackdawLevel, jackdawLevels, schemaContextOf, type MetadataImage } from '@jackdaw/metadata';
+import { configResourceTypes, schemaContextOf, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, errorName, isError, toErrorCode, type Codecs, type ReadSchemaLogResponseDraft } from '@jackdaw/protocol';
 import {
   SchemaRegistry,
@@ -19,7 +19,6 @@ import {
 import { errorCodes, RegistryError, type RegistryRecord } from '@jackdaw/schemas';
 import { peerApis } from '../../core/peers/peer-apis.ts';
 import { PeerError, type PeerClient } from '../../core/peers/peer-client.ts';
-import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
 import { schemaThreadLimits } from '../../runtime/platform/schema-thread-limits.ts';
 import { TaskThread } from '../../runtime/platform/task-thread.ts';
@@ -115,7 +114,6 @@ class BrokerRegistryHost implements RegistryHost {
 
   async prepareWrite(): Promise<void> {
     const { topic, others, timers } = this.#options;
-    if (this.#featureLevelError() !== null) return;
     if (topic.image === null) {
       const reason = await topic.create();
       if (reason !== null) throw new RegistryError(errorCodes.store, `The topic _schemas cannot be created: ${reason}`);
@@ -131,11 +129,7 @@ class BrokerRegistryHost implements RegistryHost {
   whyReadOnly(): string | null {
     const { topic, others } = this.#options;
     // Only the leader of `_schemas` checks whether another schema registry is writing, so only the leader reports that reason.
-    return this.#featureLevelError() ?? topic.problem ?? (this.leadership() === 'here' ? others.reason : null);
-  }
-
-  whyNoNewSetting(name: string): string | null {
-    return checkFeatureLevel(jackdawLevels.since040, this.#options.image(), `setting ${name}`)?.errorMessage ?? null;
+    return topic.problem ?? (this.leadership() === 'here' ? others.reason : null);
   }
 
   contextOfTopic(topic: string): string | null {
@@ -183,10 +177,6 @@ class BrokerRegistryHost implements RegistryHost {
     return this.clock.monotonicMs() + leaderTimeoutMs;
   }
 
-  #featureLevelError(): string | null {
-    return checkFeatureLevel(jackdawLevels.guarded, this.#options.image(), 'registering schemas')?.errorMessage ?? null;
-  }
-
   /** Returns an error code for a retriable error, or null in the same cases as `RegistryHost.read`. */
   async #readOnce(from: Offset): Promise<ReadRecords | ErrorCode | null> {
     const { image } = this.#options.topic;
@@ -203,15 +193,10 @@ class BrokerRegistryHost implements RegistryHost {
   }
 
   async #fetchLog(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> {
-    const { topic, peers, nodeId, image } = this.#options;
+    const { topic, peers, nodeId } = this.#options;
     const leader = topic.leaderId;
     if (leader === nodeId) return topic.read(topicId, offset);
     const noLeader = { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, nextOffset: 0, isEnd: false, records: [] };
-    if (jackdawLevel(image()) < jackdawLevels.guarded) {
-      // Older leaders do not support this request. No schemas are registered before the feature upgrade, so the local replica
-      // suffices.
-      return (await topic.readCopy(topicId, offset)) ?? noLeader;
-    }
     const backlog = await topic.readBacklog(topicId, offset);
     if (backlog !== null) return backlog;
     if (leader < 0) return noLeader;

@@ -106,7 +106,7 @@ export class SchemaTopic {
   }
 
   /** Reads from the local replica, which may lag. Returns null if this broker has no replica. */
-  readCopy(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> | null {
+  #readCopy(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> | null {
     const replica = this.#options.replicas.getById(topicId, 0);
     const role = replica?.leader ?? replica?.follower ?? null;
     return replica === undefined || role === null ? null : readUpTo(replica, role, { offset, end: role.highWatermark });
@@ -120,7 +120,7 @@ export class SchemaTopic {
     const { replicas, nodeId } = this.#options;
     const committed = replicas.getById(topicId, 0)?.follower?.highWatermark ?? 0;
     if (committed - offset < minBacklogRecords || this.image?.partitions.get(0)?.isr.includes(nodeId) !== true) return null;
-    const read = await this.readCopy(topicId, offset);
+    const read = await this.#readCopy(topicId, offset);
     return read?.errorCode === ErrorCode.NONE && read.nextOffset > offset ? { ...read, isEnd: false } : null;
   }
 

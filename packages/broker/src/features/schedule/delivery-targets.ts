@@ -1,7 +1,7 @@
 /**
  * Resolves the target of due records. The checks that were made when they were produced are repeated at delivery time.
  */
-import { configResourceTypes, isAuditTopic, isInternalTopic, supportsJobControl } from '@jackdaw/metadata';
+import { configResourceTypes, isAuditTopic, isInternalTopic } from '@jackdaw/metadata';
 import { queueNames } from '@jackdaw/protocol';
 import { toDeadLetters, type RouteName, type ScheduledQueue } from '@jackdaw/schedule';
 import { resolveDeadLetterPartition } from '../delivery/dead-letter-target.ts';
@@ -57,11 +57,11 @@ export async function findTarget(route: RouteName, options: ScheduleLeaderOption
   return deadLetters.kind === 'found' ? { kind: 'never', reason } : { kind: 'later', reason: `${reason}; ${deadLetters.reason}` };
 }
 
-/** Returns the queue whose delayed jobs the partition holds. Below `jackdaw.version` 5, they are ordinary scheduled records. */
+/** Returns the queue whose delayed jobs the partition holds. */
 export function findQueue({ replica: { topicName }, broker }: ScheduleLeaderOptions): ScheduledQueue | null {
   const jobTopic = topicName.slice(0, topicName.lastIndexOf('.'));
   if (queueNames(jobTopic).scheduleTopic !== topicName || broker.image().topicByName(jobTopic) === null) return null;
-  if (!supportsJobControl(broker.image()) || !broker.isQueue(jobTopic)) return null;
+  if (!broker.isQueue(jobTopic)) return null;
   const idWindowMs = broker.topicConfigs.of(jobTopic).dedupWindowMs;
   return { jobTopic, idWindowMs, mayWrite: (writer) => broker.mayWrite(writer, jobTopic) };
 }

@@ -3,7 +3,6 @@
  * has reached. `RepeatingRecords` explains the scheme.
  */
 import { rethrowIfAssertion, Slices, type Offset } from '@jackdaw/base';
-import { jackdawLevels } from '@jackdaw/metadata';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import {
   dueOccurrences,
@@ -17,7 +16,6 @@ import {
   type RepeatWork,
   type SchedulePartition,
 } from '@jackdaw/schedule';
-import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
 import { cronOccurrences } from './cron-calendar.ts';
 import { PendingRecords } from './pending-records.ts';
 import { userOf } from './schedule-memory.ts';
@@ -110,9 +108,6 @@ export class RepeatWriter {
     const { replica, leader, broker } = this.#options;
     const task = { user: userOf(record.writer), source: replica.topicName, maxRecordBytes: 0 };
     return broker.copier.read(task, async () => {
-      // A mirror can bring repeating records into a cluster that does not support them yet.
-      const unsupported = checkFeatureLevel(jackdawLevels.since050, broker.image(), 'a repeating record');
-      if (unsupported !== null) return unsupported.errorMessage;
       const stored = (await this.#records.read([record.offset])).records.get(record.offset);
       const nowMs = broker.clock.wallMs();
       if (stored === undefined) {

@@ -4,7 +4,7 @@
  * not be parsed again.
  */
 import { limitTable } from '@jackdaw/base';
-import { clientHost, jackdawLevels, type ScheduledTopic } from '@jackdaw/metadata';
+import { clientHost, type ScheduledTopic } from '@jackdaw/metadata';
 import {
   batchCrc,
   ErrorCode,
@@ -29,7 +29,6 @@ import {
   type Writer,
 } from '@jackdaw/schedule';
 import { rejected, type CheckResult, type ValidatedBatch } from '../../core/append/append-check.ts';
-import { checkFeatureLevel } from '../../core/quorum/feature-level.ts';
 import { to } from '../../core/security/access-guard.ts';
 import { principalText } from '../../core/security/principal.ts';
 import { firstCronOccurrence } from './cron-calendar.ts';
@@ -127,7 +126,10 @@ function planBatch(
       }
       targets.set(target, problem === null ? null : `the record cannot be delivered to the topic ${target}: ${problem}`);
     }
-    const message = typeof plan === 'string' ? plan : (targets.get(target) ?? repeatProblem(plan, cursor, broker));
+    const message =
+      typeof plan === 'string'
+        ? plan
+        : (targets.get(target) ?? (plan.repeat === undefined ? null : repeatingSizeProblem(cursor)));
     if (message !== null) errors.push({ batchIndex, message });
     if (typeof plan === 'string') continue;
     // A binary id is stored as UTF-8 text, in which each invalid byte becomes a three-byte replacement character. Count the
@@ -148,10 +150,4 @@ function planBatch(
   const message = tryReserve({ replica, progress }, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
   if (message !== null) return rejected(ErrorCode.POLICY_VIOLATION, message);
   return { kind: 'accepted', controlBatch: encodeWritten({ crc: batchCrc(batch, 0), writer, records: planned }, nowMs) };
-}
-
-function repeatProblem({ repeat }: PlannedRecord, cursor: RecordCursor, broker: PlanningContext['broker']): string | null {
-  if (repeat === undefined) return null;
-  const unsupported = checkFeatureLevel(jackdawLevels.since050, broker.image(), 'a repeating record');
-  return unsupported?.errorMessage ?? repeatingSizeProblem(cursor);
 }

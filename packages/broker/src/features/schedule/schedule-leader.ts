@@ -50,8 +50,6 @@ export class ScheduleLeader implements LeaderTask {
   readonly #rounds: DeliveryRounds;
   readonly #repeats: RepeatWriter;
   readonly #binaryIds: BinaryIds;
-  /** The log end offset when this leader took over. */
-  readonly #inheritedEndOffset: Offset;
   #position: Offset;
   /** False until the log has been replayed up to the high watermark. Nothing is delivered before that. */
   #isLoaded = false;
@@ -87,7 +85,6 @@ export class ScheduleLeader implements LeaderTask {
     const isKnown = (): boolean => leader.isHighWatermarkReady && this.#position >= leader.highWatermark;
     const loadProblem = (): string | null => this.#unloadedReason ?? this.#replayError;
     this.waiting = new WaitingRecords({ ...options, state: () => this.#state, repeats: this.#repeats, isKnown, loadProblem });
-    this.#inheritedEndOffset = replica.bounds.logEndOffset;
     this.#position = replica.bounds.logStartOffset;
     this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
     void this.#run();
@@ -107,12 +104,6 @@ export class ScheduleLeader implements LeaderTask {
   /** Explains why the partition is waiting for memory, or is null if it is not. */
   get unloadedReason(): string | null {
     return this.#unloadedReason;
-  }
-
-  /** Whether the log may end with control batches whose records were lost in a failover or a crash. */
-  get mayEndWithOrphans(): boolean {
-    const { logStartOffset, logEndOffset } = this.#options.replica.bounds;
-    return logEndOffset === this.#inheritedEndOffset && logEndOffset > logStartOffset;
   }
 
   sizes(): Iterable<readonly [writer: Writer, bytes: number]> {
@@ -173,8 +164,8 @@ export class ScheduleLeader implements LeaderTask {
   }
 
   /**
-   * Warns if scheduling was disabled for the topic while records were pending. Such a config change is normally rejected, but it
-   * may be unchecked if it went through a broker of release 0.3.0, or was made below `jackdaw.version` 3.
+   * Warns if scheduling was disabled for the topic while records were pending. Such a config change is normally rejected, but the
+   * broker that checks it may fail before it can undo the change (`schedule-disabling.ts`).
    */
   #warnIfDisabled(): void {
     const { replica, broker } = this.#options;

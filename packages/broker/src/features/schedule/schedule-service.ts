@@ -5,7 +5,7 @@
 import type { NodeId } from '@jackdaw/base';
 import type { ScheduledTopic } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
-import { encodeSeparator, type Writer } from '@jackdaw/schedule';
+import type { Writer } from '@jackdaw/schedule';
 import { rejected, type AppendCheck, type CheckResult, type ValidatedBatch } from '../../core/append/append-check.ts';
 import type { BrokerFeature, DeletionLimit, RequestedDeletion } from '../host/broker-feature.ts';
 import { LeaderTasks } from '../host/leader-tasks.ts';
@@ -95,12 +95,8 @@ export class ScheduleService implements BrokerFeature {
       );
     }
     const result = planSchedules(batch, { broker, settings, tryReserve: this.#tryReserve.bind(this) });
-    if (result.kind === 'rejected' || scheduleLeader === null) return result;
-    scheduleLeader.fence.onAccepted(batch.progress);
-    if (!scheduleLeader.mayEndWithOrphans || result.controlBatch === undefined) return result;
-    // The log may end with orphans: control batches whose records were lost. Put a separator before the new control batches, so
-    // that a later leader on release 0.3.0 does not mix the two up.
-    return { kind: 'accepted', controlBatch: Buffer.concat([encodeSeparator(broker.clock.wallMs()), result.controlBatch]) };
+    if (result.kind !== 'rejected') scheduleLeader?.fence.onAccepted(batch.progress);
+    return result;
   }
 
   /** Reserves memory for a batch that is about to be appended. Returns null, or the reason to reject the batch. */

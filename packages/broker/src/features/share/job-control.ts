@@ -3,7 +3,7 @@
  * removals. `SharePartitionLeader` consults it, and persists the changes.
  */
 import { rethrowIfAssertion, type Clock } from '@jackdaw/base';
-import { queueKindIn, supportsJobOutcomes, type MetadataImage } from '@jackdaw/metadata';
+import { queueKindIn, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, queueNames } from '@jackdaw/protocol';
 import { acknowledgeType, DeliveryPacer, lengthOf } from '@jackdaw/share';
 import type { Acknowledgement, OffsetRange, RecordAction, SharePartition, SharePartitionKey, ShareWrite } from '@jackdaw/share';
@@ -49,10 +49,6 @@ export class JobControl {
   get isQueue(): boolean {
     const { key, leaderPartition, image } = this.#options;
     return isQueueGroup(image(), key.groupId, leaderPartition.replica.topicName);
-  }
-
-  get keepsOutcomes(): boolean {
-    return this.isQueue && supportsJobOutcomes(this.#options.image());
   }
 
   /** Resolves once the removals and early retries so far have been persisted, or have failed. */

@@ -142,7 +142,7 @@ export class SharePartitionLeader implements LeaderTask {
       isOrdered: this.keys.isOrdered,
       nowMs: clock.monotonicMs(),
       wallOffsetMs: () => clock.wallMs() - clock.monotonicMs(),
-      keepsOutcomes: () => this.#jobs.keepsOutcomes,
+      keepsOutcomes: () => this.#jobs.isQueue,
     });
     // Queue the pending dead-letter records before applying the log start offset, so that those whose originals retention has
     // deleted are still dead-lettered.

@@ -16,7 +16,7 @@ import type { ScheduleService } from '../schedule/schedule-service.ts';
 export interface DependentSources {
   readonly image: MetadataImage;
   readonly groups: Pick<GroupService, 'shards' | 'now'>;
-  readonly lag: Pick<LagService, 'isSupported' | 'refresh' | 'groups'>;
+  readonly lag: Pick<LagService, 'refresh' | 'groups'>;
   readonly schedules: Pick<ScheduleService, 'targets'>;
 }
 
@@ -32,7 +32,7 @@ type AddDependent = (topic: string, dependent: Dependent) => void;
 /** May report a dependent several times. Returns false if some may be missing, because a coordinator or a schedule is loading. */
 export async function findDependents(sources: DependentSources, slices: Slices, report: AddDependent): Promise<boolean> {
   const { image, groups, lag, schedules } = sources;
-  if (lag.isSupported) await lag.refresh();
+  await lag.refresh();
   const add: AddDependent = (topic, dependent) => {
     // The queue stands for its own group and topics.
     const queue = dependent.kind === 'queue' ? null : queueOfTopic(image, topic);

@@ -1,4 +1,4 @@
-/** The requests of the health survey, as a broker sends them over gRPC. They work at every feature level. */
+/** The requests of the health survey, as a broker sends them over gRPC. */
 import type { NodeId } from '@jackdaw/base';
 import { toQuorumDescription, type ClusterMembers, type NodeReport, type SurveySource } from '@jackdaw/client';
 import { type MetadataImage } from '@jackdaw/metadata';
@@ -86,7 +86,7 @@ export function peerSource(parts: PeerSourceParts, ownReport: () => NodeReport):
   };
 }
 
-/** Returns null for a node before 0.7.0. */
+/** Returns null if the node has sent no report, as it does to a caller from another cluster. */
 export function reportIn({ healthReport: bytes }: PingResponseMessage): NodeReport | null {
   return bytes === undefined || bytes.length === 0 ? null : decodeBody(apis.describeHealth.response, 0, bytes);
 }

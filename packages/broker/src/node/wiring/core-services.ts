@@ -121,7 +121,7 @@ function createSecurity({ environment, core }: OpenNode, broker: UserRegistrar):
   });
   core.metadata.subscribe((delta) => {
     publish(delta.access);
-    warnAboutGroupAcls(delta.access, config, core.metadata.image, log);
+    warnAboutGroupAcls(delta.access, config, log);
   });
   return security;
 }

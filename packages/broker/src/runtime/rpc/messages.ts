@@ -41,10 +41,9 @@ export interface PingResponseMessage {
   clusterId: string;
   nodeId: number;
   incarnationId: string;
-  /** Absent in responses from release 0.1.0. */
+  /** Absent in responses from release 0.1.0, which `older-nodes.ts` has to recognize. */
   features?: { name: string; minSupportedVersion: number; maxSupportedVersion: number }[];
   isController?: boolean;
-  /** Absent in responses from releases before 0.7.0. */
   isControllerOnly?: boolean;
   /** The id of the directory that stores the node's vote. */
   directoryId?: string;
@@ -53,9 +52,9 @@ export interface PingResponseMessage {
   quorum?: QuorumView | null;
   stalledDirectory?: string;
   stalledMs?: number;
-  /** The body of a DescribeHealth v0 response. Absent or empty before release 0.7.0. */
+  /** The body of a DescribeHealth v0 response. Empty unless it was requested. */
   healthReport?: Uint8Array;
-  /** Absent or empty before release 0.8.0. */
+  /** Empty unless it was requested. */
   readiness?: Readiness | '';
 }
 

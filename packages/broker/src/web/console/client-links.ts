@@ -8,7 +8,7 @@
  */
 import type { Clock, NodeId, Scheduler } from '@jackdaw/base';
 import type { BrokerSocket } from '@jackdaw/client';
-import { jackdawLevel, jackdawLevels, linkListenerName, type MetadataImage } from '@jackdaw/metadata';
+import { linkListenerName } from '@jackdaw/metadata';
 import { Connection, type ConnectionHandler, type ConnectionLimits } from '../../core/net/connection.ts';
 import type { ClientBytesMessage, ClientIdentityMessage } from '../../runtime/rpc/messages.ts';
 import type { RpcNetwork, RpcStream, RpcStreamEvents } from '../../runtime/rpc/rpc-network.ts';
@@ -25,7 +25,6 @@ export interface LinkUser {
 export interface ClientLinksOptions {
   readonly nodeId: NodeId;
   readonly clusterId: () => string;
-  readonly image: () => MetadataImage;
   /** Returns the `host:port` of a broker's gRPC listener, or undefined if the broker is not registered. */
   readonly addressOf: (brokerId: NodeId) => string | undefined;
   readonly rpc: RpcNetwork;
@@ -44,21 +43,13 @@ export class ClientLinks {
     this.#options = options;
   }
 
-  /**
-   * Opens a connection for this broker's console. Throws if the target broker is not registered or the feature level is too
-   * low.
-   */
+  /** Opens a connection for this broker's console. Throws if the target broker is not registered. */
   connect(brokerId: NodeId, user: LinkUser): BrokerSocket {
-    const { scheduler, nodeId, image } = this.#options;
+    const { scheduler, nodeId } = this.#options;
     if (brokerId === nodeId) {
       const [client, server] = streamPair(scheduler, user.address);
       this.#serve(server, user);
       return client;
-    }
-    if (jackdawLevel(image()) < jackdawLevels.elasticAndSecure) {
-      throw new Error(
-        'connecting to other brokers requires the feature level jackdaw.version 1: jackdaw cluster features upgrade',
-      );
     }
     return this.#open(brokerId, user);
   }

@@ -18,7 +18,6 @@ import type {
 import { softwareVersion } from '@jackdaw/client';
 import { hungDiskMs } from '@jackdaw/metadata';
 import type { Fs } from '@jackdaw/log';
-import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import { isError } from '@jackdaw/protocol';
 import { groupPositions, type GroupPositions } from '../../core/groups/group-positions.ts';
 import type { RecentRequests } from '../observability/recent-requests.ts';
@@ -148,7 +147,6 @@ export class StatsReporter {
 
   async #changedGroups(slices: Slices): Promise<GroupStats[]> {
     const { broker } = this.#sources;
-    const knowsWhole = jackdawLevel(broker.image()) >= jackdawLevels.guarded;
     this.#handover.watch(broker.groups.shards());
     const counts: number[] = [];
     for (const group of groupPositions(broker.groups.shards(), broker.image())) {
@@ -164,7 +162,7 @@ export class StatsReporter {
     for (const group of groupPositions(broker.groups.shards(), broker.image())) {
       if (slices.isOver) await new Promise<void>(slices.next);
       if (!isReported(group.id)) continue;
-      const stats = groupStats(group, maxTopics, knowsWhole);
+      const stats = groupStats(group, maxTopics);
       const text = groupFingerprint(stats);
       seen.set(group.id, text);
       if (text !== this.#groups.get(group.id)) changed.push(stats);
@@ -226,16 +224,15 @@ function groupFingerprint({ state, members, isShare, topics }: GroupStats): stri
   return `${state} ${members} ${isShare} ${positionsFingerprint(topics)}`;
 }
 
-function groupStats(group: GroupPositions, maxTopics: number, knowsWhole: boolean): GroupStats {
+function groupStats(group: GroupPositions, maxTopics: number): GroupStats {
   const topics: GroupStats['topics'][number][] = [];
   for (const { topic, offsets: entries, isWhole } of group.topics()) {
     if (topics.length >= maxTopics) break;
     const committed = [...entries].filter(([, entry]) => entry.committed !== null);
-    const isReportedWhole = isWhole && knowsWhole;
-    if (committed.length === 0 && !isReportedWhole) continue;
+    if (committed.length === 0 && !isWhole) continue;
     const partitions = committed.map(([partition]) => partition);
     const offsets = committed.map(([, entry]) => entry.committed?.offset ?? 0);
-    topics.push({ topic, partitions, offsets, isWhole: isReportedWhole });
+    topics.push({ topic, partitions, offsets, isWhole });
   }
   return { id: group.id, state: group.state, members: group.members, isShare: group.isShare, topics };
 }

@@ -1,7 +1,7 @@
 /** Queries the console sessions of other brokers, and serves their queries for this broker's sessions. */
 import type { NodeId, Timers } from '@jackdaw/base';
 import type { PeerSessions, SessionAction, SessionState } from '@jackdaw/console';
-import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
+import type { MetadataImage } from '@jackdaw/metadata';
 import { fromForwarded, toForwarded } from '../../core/security/principal.ts';
 import type { SessionRequestMessage, SessionResponseMessage } from '../../runtime/rpc/messages.ts';
 import { PendingCalls } from '../../runtime/rpc/pending-calls.ts';
@@ -34,14 +34,10 @@ export class SessionLinks implements PeerSessions {
     this.#options = options;
   }
 
-  isSupported(): boolean {
-    return jackdawLevel(this.#options.image()) >= jackdawLevels.since060;
-  }
-
   async query(brokerId: NodeId, secret: string, action: SessionAction): Promise<SessionState | null> {
     const { addressOf, clusterId, image } = this.#options;
     const address = addressOf(brokerId);
-    if (address === undefined || image().brokers.get(brokerId)?.fenced !== false || !this.isSupported()) return null;
+    if (address === undefined || image().brokers.get(brokerId)?.fenced !== false) return null;
     const { stream, calls } = this.#links.get(brokerId) ?? this.#open(brokerId, address);
     try {
       const { session = null } = await calls.begin({

@@ -4,7 +4,6 @@
  */
 import type { Slices } from '@jackdaw/base';
 import type { ShareGroupStats, SharePartitionStats } from '@jackdaw/console';
-import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import { recordState } from '@jackdaw/share';
 import { uninitializedPartitionsOf } from '../../core/groups/share-group-partitions.ts';
 import type { ConsoleBroker } from './console-broker.ts';
@@ -32,14 +31,13 @@ export async function shareProgress(
   slices: Slices,
 ): Promise<Progress> {
   const groups = new Map<string, Map<string, TopicProgress>>();
-  const canReportWhole = jackdawLevel(image()) >= jackdawLevels.guarded;
   const add = (groupId: string, topic: string, partition: number, position: number | null): void => {
     const topics = groups.get(groupId) ?? new Map<string, TopicProgress>();
     groups.set(groupId, topics);
     const progress = topics.get(topic) ?? {
       partitions: [],
       offsets: [],
-      isWhole: canReportWhole && features.shares.partitions.configOf(groupId).autoOffsetReset.toLowerCase() !== 'latest',
+      isWhole: features.shares.partitions.configOf(groupId).autoOffsetReset.toLowerCase() !== 'latest',
     };
     topics.set(topic, progress);
     if (position === null) return;

@@ -12,7 +12,6 @@ import type {
   SharePartitionStats,
   StatsSource,
 } from '@jackdaw/console';
-import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
 import type { StatsRequestMessage } from '../../runtime/rpc/messages.ts';
 import type { RpcNetwork, RpcStream, RpcStreamEvents } from '../../runtime/rpc/rpc-network.ts';
 import { rpcMethods } from '../../runtime/rpc/services.ts';
@@ -22,7 +21,6 @@ import { JoinedStats, portionsOf } from './stats-portions.ts';
 export interface StatsLinksOptions {
   readonly nodeId: NodeId;
   readonly clusterId: () => string;
-  readonly image: () => MetadataImage;
   readonly addressOf: (brokerId: NodeId) => string | undefined;
   readonly rpc: RpcNetwork;
   readonly timers: Timers;
@@ -44,10 +42,10 @@ export class StatsLinks {
     this.#streams.add(stream);
     // Chain the responses to keep them in request order, because some take several event-loop turns.
     let last: Promise<unknown> = Promise.resolve();
-    const respond = (stats: () => BrokerStats | Promise<BrokerStats>, inPortions = false): void => {
+    const respond = (stats: () => BrokerStats | Promise<BrokerStats>): void => {
       const write = async (report: BrokerStats): Promise<void> => {
         const slices = new Slices('stats for a console', this.#options.sources.broker);
-        for (const portion of inPortions ? portionsOf(report, noStats) : [report]) {
+        for (const portion of portionsOf(report, noStats)) {
           stream.write(portion);
           if (portion.hasMore === true) await new Promise<void>(slices.next);
         }
@@ -56,13 +54,13 @@ export class StatsLinks {
       last = written.catch((error: unknown) => stream.cancel(error instanceof Error ? error : new Error(String(error))));
     };
     return {
-      onMessage: ({ clusterId, historyOfTopic, withoutLists, seenEvents, inPortions, shareGroup = '', chart = null }) => {
+      onMessage: ({ clusterId, historyOfTopic, withoutLists, seenEvents, shareGroup = '', chart = null }) => {
         if (clusterId !== this.#options.clusterId()) stream.cancel(new Error('this broker belongs to another cluster'));
         else if (seenEvents === true)
           respond(() => ({ ...noStats, seen: statsOfSeenEvents(this.#options.sources.seenEvents()) }));
         else if (chart !== null) respond(() => statsOfChart(reporter.chartOf(chart.topic, chart.isLong)));
         else if (shareGroup !== '') respond(() => ({ ...noStats, sharePartitions: reporter.sharePartitionsOf(shareGroup) }));
-        else if (historyOfTopic === '') respond(() => reporter.next(!withoutLists), inPortions);
+        else if (historyOfTopic === '') respond(() => reporter.next(!withoutLists));
         else respond(() => ({ ...noStats, history: reporter.historyOf(historyOfTopic) }));
       },
       onEnd: () => void this.#streams.delete(stream),
@@ -112,24 +110,16 @@ class RemoteStats implements StatsSource {
   }
 
   async chartOf(topic: string, isLong: boolean): Promise<BrokerChart> {
-    if (jackdawLevel(this.#options.image()) < jackdawLevels.since040) {
-      throw new Error(`broker ${this.#brokerId} may not support this request`);
-    }
     const stats = await this.#request({ historyOfTopic: '', withoutLists: true, chart: { topic, isLong } });
     return { points: stats.chart ?? [], isAtLimit: stats.isChartAtLimit === true };
   }
 
   async seenEvents(): Promise<SeenEvents> {
-    if (jackdawLevel(this.#options.image()) < jackdawLevels.guarded) {
-      throw new Error(`broker ${this.#brokerId} may not support this request`);
-    }
     const { seen } = await this.#request({ historyOfTopic: '', withoutLists: true, seenEvents: true });
     return seenEventsOf(seen ?? { appliedIndex: 0, events: [] });
   }
 
   async sharePartitionsOf(groupId: string): Promise<readonly SharePartitionStats[]> {
-    // Skip the request below this feature level, because a broker of an older release would misinterpret it.
-    if (jackdawLevel(this.#options.image()) < jackdawLevels.guarded) return [];
     const { sharePartitions } = await this.#request({ historyOfTopic: '', withoutLists: true, shareGroup: groupId });
     return sharePartitions ?? [];
   }
@@ -159,9 +149,9 @@ class RemoteStats implements StatsSource {
   }
 
   #open(): RpcStream<StatsRequestMessage> {
-    const { rpc, addressOf, image, clusterId } = this.#options;
+    const { rpc, addressOf, clusterId } = this.#options;
     const address = addressOf(this.#brokerId);
-    if (address === undefined || jackdawLevel(image()) < jackdawLevels.elasticAndSecure) {
+    if (address === undefined) {
       throw new Error(`cannot request statistics from broker ${this.#brokerId}`);
     }
     const channel = rpc.channel(address, 'control', { clusterId: clusterId(), nodeId: this.#brokerId });

@@ -21,7 +21,7 @@ export function* portionsOf(stats: BrokerStats, empty: BrokerStats): Generator<B
   }
 }
 
-/** Reassembles split statistics. Older brokers send everything in one message. */
+/** Reassembles split statistics. */
 export class JoinedStats {
   #begun: BrokerStats | null = null;
 

@@ -1,38 +1,13 @@
 /**
- * Pins the API versions that brokers use to call the controller. Brokers of 0.1.0 support no higher ones, so newer versions are
+ * Pins the API versions that brokers use to call the controller. Brokers of 0.8.0 support no higher ones, so newer versions are
  * only for clients until brokers can negotiate them.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { controllerApis } from '../../../src/core/quorum/controller-apis.ts';
 
-/** Calls that are made only once `jackdaw.version` shows that all brokers support them. */
-const sinceLaterLevels = new Set([
-  'updateFeatures',
-  'alterPartitionReassignments',
-  'createAcls',
-  'deleteAcls',
-  'createDelegationToken',
-  'renewDelegationToken',
-  'expireDelegationToken',
-  'alterClientQuotas',
-  'alterUserScramCredentials',
-  'allocateNodeId',
-  'registerFirstUsers',
-  'importUsers',
-  'sidelineBroker',
-  'describeSickBrokers',
-  'alterMirrorTopics',
-  'updateTiers',
-  'confirmBackup',
-  'addRaftVoter',
-  'removeRaftVoter',
-  'updateRaftVoter',
-]);
-
-test('controller calls made before a feature upgrade use versions that 0.1.0 supports', () => {
-  const old = Object.entries(controllerApis).filter(([name]) => !sinceLaterLevels.has(name));
-  const versions = Object.fromEntries(old.map(([name, { apiVersion }]) => [name, apiVersion]));
+test('controller calls use versions that 0.8.0 supports', () => {
+  const versions = Object.fromEntries(Object.entries(controllerApis).map(([name, { apiVersion }]) => [name, apiVersion]));
   assert.deepEqual(versions, {
     createTopics: 7,
     deleteTopics: 6,
@@ -47,5 +22,25 @@ test('controller calls made before a feature upgrade use versions that 0.1.0 sup
     describeQuorum: 2,
     allocateProducerIds: 0,
     assignReplicasToDirs: 0,
+    updateFeatures: 2,
+    alterPartitionReassignments: 1,
+    createAcls: 3,
+    deleteAcls: 3,
+    createDelegationToken: 3,
+    renewDelegationToken: 2,
+    expireDelegationToken: 2,
+    alterClientQuotas: 1,
+    alterUserScramCredentials: 0,
+    allocateNodeId: 0,
+    registerFirstUsers: 0,
+    importUsers: 0,
+    alterMirrorTopics: 0,
+    updateTiers: 0,
+    confirmBackup: 0,
+    sidelineBroker: 0,
+    describeSickBrokers: 0,
+    addRaftVoter: 1,
+    removeRaftVoter: 0,
+    updateRaftVoter: 0,
   });
 });

@@ -24,7 +24,7 @@ function transportWith(answering: ReadonlyMap<string, string>) {
     nodeId: 1,
     timers: { setTimer: () => ({ cancel: ignore }) },
     ownAddress: () => 'one:1',
-    incarnationId: () => 'own',
+    incarnationId: 'own',
     clusterId: () => 'c',
     registeredAt: () => 'two:1',
     onMessage: ignore,

@@ -7,7 +7,7 @@ import { handoverStallMs } from '@jackdaw/replication';
 import { Handovers } from '../../../src/core/replica/handovers.ts';
 
 /** A replica of a partition that broker 1 leads in epoch 0, with ten records. */
-function newReplica(nodeId: number, level = 6) {
+function newReplica(nodeId: number) {
   const clock = new ManualClock();
   const timers: (() => void)[] = [];
   const events: string[] = [];
@@ -26,7 +26,7 @@ function newReplica(nodeId: number, level = 6) {
     nodeId,
     clock,
     scheduler: { defer: setImmediate, setTimer: (_delayMs: number, callback: () => void) => void timers.push(callback) },
-    image: () => ({ features: new Map([['jackdaw.version', level]]), brokers, isAdmittedBroker: () => true }),
+    image: () => ({ brokers, isAdmittedBroker: () => true }),
     replicas: { getById: () => replica, update: () => events.push('new role'), resign: () => events.push('resigned') },
     replication: {
       linkOf: () => ({
@@ -141,13 +141,5 @@ test('A32: no replica waits for a leader that is being fenced and has gone quiet
     follower.link.isRecent = false;
     follower.elect([2, 3]);
     assert.deepEqual(follower.events, ['notified', 'new role']);
-  }
-});
-
-test('below jackdaw.version 6, every replica takes up its new role at once and sends no notice', () => {
-  for (const nodeId of [1, 2, 3]) {
-    const replica = newReplica(nodeId, 5);
-    replica.elect();
-    assert.deepEqual(replica.events, ['new role']);
   }
 });

@@ -1,10 +1,9 @@
-/** Tests a listener's OAuth settings: trust in a provider behind a company CA, the feature level of groups, and warnings. */
+/** Tests a listener's OAuth settings: trust in a provider behind a company CA, groups, and warnings. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { jackdawLevels, jackdawVersionFeature, type MetadataImage } from '@jackdaw/metadata';
 import { issueCertificate } from '@jackdaw/pki';
 import { groupAclWarning, groupDenyWarning } from '../../../src/core/security/group-acls.ts';
 import { ListenerSettings } from '../../../src/core/security/listener-settings.ts';
@@ -26,7 +25,6 @@ const base = {
   'security.inter.broker.protocol': 'SSL',
   ...oauthSettings,
 };
-const imageAt = (level: number) => ({ features: new Map([[jackdawVersionFeature, level]]) }) as unknown as MetadataImage;
 
 const logged: string[] = [];
 
@@ -42,14 +40,13 @@ function load(settings: Settings) {
 }
 
 /** Returns the user's name and groups, or null if the listener rejects the token. */
-async function logIn(given: Settings, level: number = jackdawLevels.since060, claims: object = {}): Promise<string | null> {
+async function logIn(given: Settings, claims: object = {}): Promise<string | null> {
   const settings = new ListenerSettings(load(given).config.view, 'SASL_SSL');
   const services = {
     clock: { wallMs: Date.now, monotonicMs: () => 0 },
     timers: new ManualTimers(),
     users: { credentialsFor: () => null },
     log: { onKeySetFailure: () => undefined, warnRateLimited: (_fields: object, line: string) => logged.push(line) },
-    image: () => imageAt(level),
     closed: AbortSignal.abort(),
   } as unknown as GuardServices;
   const contexts = new TlsContexts(settings);
@@ -85,22 +82,19 @@ test('a provider is trusted through its JAAS truststore, or else the listener tr
   assert.equal(await logIn(provider), 'admin sales');
 });
 
-test('groups need the claim and the feature level, and the broker names the one that is missing', async () => {
-  const { since050, since060 } = jackdawLevels;
-  assert.equal(await logIn({}, since050), 'admin');
+test('groups need the claim, and the broker warns if it is not configured', async () => {
   assert.equal(await logIn({ [claimKey]: '' }), 'admin');
-  assert.equal(groupAclWarning(load({}).config, imageAt(since060)), null);
-  assert.match(groupAclWarning(load({}).config, imageAt(since050)) ?? '', /jackdaw\.version 5/);
-  assert.match(groupAclWarning(load({ [claimKey]: '' }).config, imageAt(since060)) ?? '', /until .*groups\.claim\.name/);
+  assert.equal(groupAclWarning(load({}).config), null);
+  assert.match(groupAclWarning(load({ [claimKey]: '' }).config) ?? '', /until .*groups\.claim\.name/);
 });
 
 test('a token without the groups claim is rejected only where the claim is required', async () => {
   const required = { [requiredKey]: 'true' };
   for (const groups of [undefined, null]) {
-    assert.equal(await logIn({}, undefined, { groups }), 'admin');
-    assert.equal(await logIn(required, undefined, { groups }), null);
+    assert.equal(await logIn({}, { groups }), 'admin');
+    assert.equal(await logIn(required, { groups }), null);
   }
-  assert.equal(await logIn(required, undefined, { groups: [] }), 'admin');
+  assert.equal(await logIn(required, { groups: [] }), 'admin');
   assert.equal(groupDenyWarning(load(required).config), null);
   const second = {
     listeners: `${base.listeners},SASL_PLAINTEXT://127.0.0.1:9094`,
@@ -112,9 +106,9 @@ test('a token without the groups claim is rejected only where the claim is requi
 test('client_id takes the place of the audience only where that is configured', async () => {
   const cognito = { 'jackdaw.sasl.oauthbearer.audience.claim.name': 'client_id' };
   const accessToken = { aud: undefined, client_id: 'kafka' };
-  assert.equal(await logIn({}, undefined, accessToken), null);
-  assert.equal(await logIn(cognito, undefined, accessToken), 'admin sales');
-  for (const claims of [{ client_id: 'other' }, {}]) assert.equal(await logIn(cognito, undefined, claims), null);
+  assert.equal(await logIn({}, accessToken), null);
+  assert.equal(await logIn(cognito, accessToken), 'admin sales');
+  for (const claims of [{ client_id: 'other' }, {}]) assert.equal(await logIn(cognito, claims), null);
 });
 
 test('the principal prefix can be set for one listener, and does not apply to groups', async () => {
@@ -145,7 +139,7 @@ test('a groups claim that is a string is split only at the configured delimiter,
   for (const [delimiter, groups, expected, isWarned = false] of cases) {
     logged.length = 0;
     const settings = delimiter === null ? {} : { 'jackdaw.sasl.oauthbearer.groups.claim.delimiter': delimiter };
-    assert.equal(await logIn(settings, undefined, { groups }), `admin ${expected}`);
+    assert.equal(await logIn(settings, { groups }), `admin ${expected}`);
     assert.equal(logged.join().includes('groups.claim.delimiter'), isWarned);
   }
 });

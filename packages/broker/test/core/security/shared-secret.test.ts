@@ -51,7 +51,7 @@ test('two nodes connect if and only if they have a password in common', async ()
   }
 });
 
-test('a node of release 0.3.0 connects in both directions, before and during the first step of a rotation', async () => {
+test('a node with only the first identity connects both ways, before and during the first step of a rotation', async () => {
   const psk = scryptSync('a', `jackdaw brokers ${username}`, 32, { N: 2 ** 15, r: 8, maxmem: 64 * 1024 * 1024 });
   const identity = createHash('sha256').update(username).digest('hex').slice(0, 32);
   const protocol = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const;

@@ -11,12 +11,11 @@ import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
 const topicNames = ['orders', 'secret'];
 const idOf = (name: string): string => `id-of-${name}`;
 
-type Coordinator = 'current' | '0.7.0' | 'moved-again' | 'unreachable';
+type Coordinator = 'current' | 'moved-again' | 'unreachable';
 
 function brokerOf(coordinator: Coordinator = 'current') {
   const forwarded: OffsetFetchRequest[] = [];
   const image = {
-    features: new Map([['jackdaw.version', 6]]),
     topicIdsByName: new Map(topicNames.map((name) => [name, idOf(name)])),
     topicsById: new Map(topicNames.map((name) => [idOf(name), { name }])),
     topicByName: () => ({ partitions: new Map([[0, { leader: 2 }]]) }),
@@ -27,7 +26,7 @@ function brokerOf(coordinator: Coordinator = 'current') {
     const topicIds = request.groups[0]?.topics?.map(({ topicId }) => topicId) ?? topicNames.map(idOf);
     const topics = topicIds.map((topicId) => ({ name: '', topicId, partitions: [{ committedOffset: 7, errorCode: 0 }] }));
     const errorCode = coordinator === 'moved-again' ? ErrorCode.NOT_COORDINATOR : ErrorCode.NONE;
-    return Promise.resolve({ groups: [{ groupId: 'billing', topics, errorCode }], isStable: coordinator !== '0.7.0' });
+    return Promise.resolve({ groups: [{ groupId: 'billing', topics, errorCode }] });
   };
   const broker = {
     image: () => image,
@@ -82,12 +81,10 @@ test("a forwarded OffsetFetch keeps the caller's permissions", async () => {
   ]);
 });
 
-test('requireStable is forwarded, and the response of a coordinator that ignores it is not used', async () => {
+test('requireStable is forwarded', async () => {
   const { broker, forwarded } = brokerOf();
   assert.deepEqual(await fetch(broker, requestOf(['orders'], true)), [['orders', 7]]);
   assert.equal(forwarded[0]?.requireStable, true);
-  assert.equal(await fetch(brokerOf('0.7.0').broker, requestOf(['orders'], true)), ErrorCode.NOT_COORDINATOR);
-  assert.deepEqual(await fetch(brokerOf('0.7.0').broker, requestOf(['orders'])), [['orders', 7]]);
 });
 
 test('an OffsetFetch is forwarded at most once, and a failure makes the client retry', async () => {
@@ -99,7 +96,7 @@ test('an OffsetFetch is forwarded at most once, and a failure makes the client r
   }
 });
 
-test("the coordinator applies a broker's requireStable, and says so", async () => {
+test("the coordinator applies a broker's requireStable, and says so for a 0.8.0 broker", async () => {
   const seen: boolean[] = [];
   const offsetFetch = (
     { requireStable }: { requireStable: boolean },

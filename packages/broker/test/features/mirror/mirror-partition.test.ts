@@ -2,7 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MirrorTopic } from '@jackdaw/metadata';
-import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, readEndTxnMarker, readMirrorEndTag } from '@jackdaw/protocol';
+import {
+  batchLastOffset,
+  eachBatch,
+  encodeBatch,
+  encodeEndTxnMarker,
+  ErrorCode,
+  readEndTxnMarker,
+  readMirrorEndTag,
+} from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition } from '../../../src/core/replica/partition.ts';
 import { MirrorPartition } from '../../../src/features/mirror/mirror-partition.ts';
@@ -12,7 +20,7 @@ const other = 'QkFzZTY0VVJMaXNIZXJlIQ';
 const everyone = Number.MAX_SAFE_INTEGER;
 
 /** Creates a mirrored partition whose log holds `batches`, on a leader with no other state. */
-function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finishing', hasEndRecord = false } = {}) {
+function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finishing' } = {}) {
   const log = {
     logStartOffset: 0,
     batches: [...batches],
@@ -51,7 +59,6 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
     replica: replica as unknown as Partition,
     leader: leader as unknown as PartitionLeader,
     config: () => ({ mirrored: settings as MirrorTopic, isCompacting: false, deleteRetentionMs: 0 }),
-    hasEndRecord: () => hasEndRecord,
     wallMs: () => 1,
   });
   return { copy, log };
@@ -68,14 +75,6 @@ test('B3: a corrupt last batch is not mistaken for an empty log', async () => {
 test('a new leader completes a promotion that the previous leader started', async () => {
   const first = copyOf([data]);
   first.copy.finish();
-  const markers = first.log.batches.slice(1).map((batch) => readEndTxnMarker(batch));
-  assert.deepEqual(
-    markers.map((marker) => [marker?.producerId, marker?.isCommit]),
-    [
-      [7, false],
-      [everyone, true],
-    ],
-  );
   const next = copyOf(first.log.batches.slice(0, 2));
   await next.copy.lastBatch();
   assert.equal(next.copy.isEnding, true);
@@ -85,6 +84,16 @@ test('a new leader completes a promotion that the previous leader started', asyn
   const last = copyOf(first.log.batches);
   await last.copy.lastBatch();
   assert.equal(last.copy.isFinished, true);
+});
+
+test('a commit marker with the reserved producer id, which release 0.3.0 wrote, ends the mirroring', async () => {
+  const first = copyOf([data]);
+  first.copy.finish();
+  const abort = first.log.batches[1]!;
+  const marker = { ...readEndTxnMarker(abort)!, producerId: everyone, producerEpoch: 0, isCommit: true };
+  const { copy } = copyOf([data, abort, encodeEndTxnMarker({ ...marker, timestamp: 1, leaderEpoch: 3, baseOffset: 2 })]);
+  await copy.lastBatch();
+  assert.deepEqual([copy.isFinished, copy.copiedEndOffset], [true, 1]);
 });
 
 test('the end marker of an earlier mirror in the source topic does not finish this mirror', async () => {
@@ -99,7 +108,7 @@ test('the end marker of an earlier mirror in the source topic does not finish th
 });
 
 test('the end marker has its own record type, and a new leader finds where the copied records end', async () => {
-  const first = copyOf([data], { hasEndRecord: true });
+  const first = copyOf([data]);
   first.copy.finish();
   const [, abort, end] = first.log.batches;
   assert.equal(readEndTxnMarker(abort!)?.isCommit, false);

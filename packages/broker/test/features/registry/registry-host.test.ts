@@ -1,7 +1,4 @@
-/**
- * Tests how the schema registry reaches the leader of `_schemas`, also when a call fails. In a cluster with older brokers, it
- * serves reads but cannot register schemas.
- */
+/** Tests how the schema registry reaches the leader of `_schemas`, also when a call fails. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Limits } from '@jackdaw/base';
@@ -20,7 +17,7 @@ const record = {
 };
 
 /** Creates broker 1's registry, with broker 2 leading `_schemas`. Calls to other brokers are recorded. */
-function registryAt(level: number, { hasBacklog = false, lostResponses = 0 } = {}) {
+function followingRegistry({ hasBacklog = false, lostResponses = 0 } = {}) {
   let forwarded = 0;
   const asked: string[] = [];
   const offsets: number[] = [];
@@ -37,12 +34,11 @@ function registryAt(level: number, { hasBacklog = false, lostResponses = 0 } = {
     clock: systemPlatform.clock,
     scheduler: systemPlatform.scheduler,
     timers: systemPlatform.scheduler,
-    image: () => ({ features: new Map([['jackdaw.version', level]]), overridesOf: () => new Map() }),
+    image: () => ({ overridesOf: () => new Map() }),
     topic: {
       image: { id: 'topic', partitions: new Map() },
       leaderId: 2,
       problem: null,
-      readCopy: (_topicId: string, offset: number) => response(offset),
       readBacklog: async (_topicId: string, offset: number) =>
         hasBacklog && offset === 0 ? { ...(await response(0)), isEnd: false } : null,
       append: () => null,
@@ -68,37 +64,27 @@ function registryAt(level: number, { hasBacklog = false, lostResponses = 0 } = {
 const caller = { may: () => true };
 const schema = { type: 'AVRO', text: '"long"', references: [] } as const;
 
-test('below the feature level, schemas are read from the local replica without calling other brokers', async () => {
-  const { registry, asked } = registryAt(1);
-  assert.equal((await registry.schemaOf(7, caller))?.text, '"string"');
-  await assert.rejects(registry.idFor('notes-value', schema, caller), {
-    message: /registering schemas requires feature level jackdaw\.version 2; .*jackdaw cluster features upgrade/,
-  });
-  assert.equal(await registry.idFor('orders-value', { ...schema, text: '"string"' }, caller), 7, 'what is there needs no write');
-  assert.deepEqual(asked, []);
-});
-
-test('at the feature level, reads and registrations go to the leader', async () => {
-  const { registry, asked } = registryAt(2);
+test('reads and registrations go to the leader', async () => {
+  const { registry, asked } = followingRegistry();
   assert.equal((await registry.versionOf('orders-value', 'latest', caller))?.id, 7);
   assert.equal(await registry.idFor('notes-value', schema, caller), 8);
   assert.deepEqual(new Set(asked), new Set(['20002 of 2', '20003 of 2']));
 });
 
 test('a backlog is read from the local replica, and the rest from the leader', async () => {
-  const { registry, offsets } = registryAt(2, { hasBacklog: true });
+  const { registry, offsets } = followingRegistry({ hasBacklog: true });
   assert.equal((await registry.versionOf('orders-value', 'latest', caller))?.id, 7);
   assert.deepEqual(offsets, [1]);
 });
 
 test('a forwarded registration is retried if its response is lost', async () => {
-  const { registry, asked } = registryAt(2, { lostResponses: 1 });
+  const { registry, asked } = followingRegistry({ lostResponses: 1 });
   assert.equal(await registry.idFor('notes-value', schema, caller), 8);
   assert.equal(asked.filter((call) => call === '20003 of 2').length, 2);
 });
 
 test('a forwarded deletion is not retried if its response is lost, because it may have been applied', async () => {
-  const { registry, asked } = registryAt(2, { lostResponses: 1 });
+  const { registry, asked } = followingRegistry({ lostResponses: 1 });
   const { status, text } = await registry.execute({ method: 'DELETE', url: '/subjects/orders-value', body: undefined }, caller);
   assert.deepEqual([status, (JSON.parse(text) as { error_code: number }).error_code], [500, 50_003]);
   assert.equal(asked.filter((call) => call === '20003 of 2').length, 1);

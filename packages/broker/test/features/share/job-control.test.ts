@@ -9,7 +9,6 @@ import { ShareBroker, topicId } from './share-broker.ts';
 function startQueue(changes: Partial<ShareBroker['config']> = {}, groupId = 'jobs') {
   const broker = new ShareBroker();
   Object.assign(broker.config, { deadLetterTopic: 'dlq.jobs' }, changes);
-  broker.image.replay({ type: 'featureLevel', name: 'jackdaw.version', featureLevel: 5 });
   const group = { resourceType: configResourceTypes.group, resourceName: groupId };
   broker.image.replay({ type: 'config', ...group, name: deadLetterTopicKey, value: broker.config.deadLetterTopic });
   const leader = () => {

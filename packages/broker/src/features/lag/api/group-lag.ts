@@ -38,7 +38,6 @@ export const describeGroupLagHandler = defineHandler({
     const respond = (errorCode: ErrorCode, groups: Group[] = []) => ({ throttleTimeMs: 0, errorCode, groups });
     const error = checkAccess(context, groupId, topic);
     if (error !== ErrorCode.NONE) return respond(error);
-    if (!lag.isSupported) return respond(ErrorCode.UNSUPPORTED_VERSION);
     lag.start();
     const slices = new Slices('DescribeGroupLag', broker, { owner: context.connection.owner });
     const visibility = {
@@ -88,7 +87,6 @@ export const describeLagHistoryHandler = defineHandler({
     const failed = (errorCode: ErrorCode) => ({ throttleTimeMs: 0, errorCode, points: [], isAtLimit: false });
     const error = checkAccess(context, groupId, topic);
     if (error !== ErrorCode.NONE) return failed(error);
-    if (!lag.isSupported) return failed(ErrorCode.UNSUPPORTED_VERSION);
     const shard = groupId === null ? null : broker.groups.shardOf(groupId);
     if (isError(shard)) return failed(shard);
     lag.start();

@@ -5,7 +5,7 @@
  * Both require ALTER_CONFIGS on the cluster. That permission already lets its holder copy whatever the mirror's user can read.
  */
 import { errorMessageOf } from '@jackdaw/base';
-import { apiError, effectiveTopicConfigText, supportsTopicConfig, validateTopicConfig, type ApiError } from '@jackdaw/metadata';
+import { apiError, effectiveTopicConfigText, validateTopicConfig, type ApiError } from '@jackdaw/metadata';
 import { describeSourcePage, fetchChunk, maxSourceSessions, type MirrorSource } from '@jackdaw/mirror';
 import {
   apis,
@@ -52,8 +52,7 @@ export const describeMirrorSourceHandler = defineHandler({
           definition: source.definition,
           copies: broker.image().mirrors.topicsOf(request.mirror),
           configs: {
-            accepts: (name: string, value: string) =>
-              supportsTopicConfig(broker.image(), name) && validateTopicConfig(name, value) === null,
+            accepts: (name: string, value: string) => validateTopicConfig(name, value) === null,
             defaultOf: (name: string) => effectiveTopicConfigText(name, new Map(), broker.config.view),
           },
           hasLocalTopic: (name: string) =>

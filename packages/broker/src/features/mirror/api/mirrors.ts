@@ -2,10 +2,9 @@
  * DescribeMirrors v0 and AlterMirrorTopics v0, which are Jackdaw-specific: the status of mirrors, and the promotion of their
  * topics.
  */
-import { apiError, failedAlterMirrorTopics, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
+import { apiError, failedAlterMirrorTopics, type MetadataImage } from '@jackdaw/metadata';
 import { apis, ErrorCode, mirrorActions } from '@jackdaw/protocol';
 import { controllerApis } from '../../../core/quorum/controller-apis.ts';
-import { checkFeatureLevel } from '../../../core/quorum/feature-level.ts';
 import { to } from '../../../core/security/access-guard.ts';
 import { imageWaitMs } from '../../../api/shared/acl-changes.ts';
 import { defineHandler } from '../../../api/dispatch/handler.ts';
@@ -39,8 +38,6 @@ export const alterMirrorTopicsHandler = defineHandler({
         request,
       );
     }
-    const levelError = checkFeatureLevel(jackdawLevels.since040, broker.image(), 'AlterMirrorTopics');
-    if (levelError !== null) return failedAlterMirrorTopics(levelError, request);
     // The topics are promoted together, so the whole request fails if the client lacks the ACL on any of them.
     const denied = request.topics.find(({ name }) => !access.allows(alterTopicConfigs, name));
     if (denied !== undefined) {

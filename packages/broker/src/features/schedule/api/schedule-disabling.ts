@@ -5,19 +5,9 @@
  * Only the partition leaders know the pending records, and the controller commits the change later. So the broker that received
  * the request has the leaders count, then fence off producers and count again. A fence ends with its leader epoch: if a leader
  * has changed by the time the change is committed, the broker restores the previous configs.
- *
- * Below `jackdaw.version` 3 other brokers may not know FenceSchedules, so only the partitions that this broker leads are checked.
  */
 import type { NodeId } from '@jackdaw/base';
-import {
-  apiError,
-  configResourceTypes,
-  describedOverrides,
-  jackdawLevel,
-  jackdawLevels,
-  noError,
-  scheduledTopicOf,
-} from '@jackdaw/metadata';
+import { apiError, configResourceTypes, describedOverrides, noError, scheduledTopicOf } from '@jackdaw/metadata';
 import type { ApiError, MetadataImage } from '@jackdaw/metadata';
 import {
   ErrorCode,
@@ -147,7 +137,7 @@ class Disabling {
     const pending = total(counts);
     const failed = counts.find(hasFailed);
     if (pending > 0) {
-      const isComplete = failed === undefined && this.#canAskOthers;
+      const isComplete = failed === undefined;
       return this.#rejection(
         `it has ${isComplete ? '' : 'at least '}${pending} pending ${pending === 1 ? 'record' : 'records'}, which would never ` +
           `be delivered. Wait for their delivery, or see jackdaw schedule list ${name} and use jackdaw schedule deliver or ` +
@@ -165,17 +155,12 @@ class Disabling {
     return apiError('POLICY_VIOLATION', `Cannot disable scheduling or retries for topic ${this.#topicName}: ${reason}`);
   }
 
-  get #canAskOthers(): boolean {
-    return jackdawLevel(this.#broker.image()) >= jackdawLevels.since040;
-  }
-
   #leaders(): Leaders {
     const topic = this.#broker.image().topicByName(this.#topicName);
     const partitions = Array.from(topic?.partitions ?? [], ([partitionIndex, { leader, leaderEpoch }]) => {
       return { partitionIndex, leader, leaderEpoch };
     });
-    const checked = partitions.filter(({ leader }) => this.#canAskOthers || leader === this.#broker.nodeId);
-    return { topicId: topic?.id ?? '', partitions: checked };
+    return { topicId: topic?.id ?? '', partitions };
   }
 
   async #send(action: number, { topicId, partitions }: Leaders): Promise<PartitionCount[]> {

@@ -4,7 +4,7 @@
  * delivery time.
  */
 import { grouped } from '@jackdaw/base';
-import { jackdawLevels, type ApiError } from '@jackdaw/metadata';
+import type { ApiError } from '@jackdaw/metadata';
 import {
   apis,
   clusterResourceName,
@@ -21,7 +21,7 @@ import type {
   ListScheduledRecordsResponseDraft,
 } from '@jackdaw/protocol';
 import { showId } from '@jackdaw/schedule';
-import { checkFeatureLevel, type RequestError } from '../../../core/quorum/feature-level.ts';
+import type { RequestError } from '../../../core/quorum/feature-level.ts';
 import { findLeaderPartition, findTopic, type LeaderPartition } from '../../../core/replica/topic-lookup.ts';
 import { cronWarningOf } from '../cron-calendar.ts';
 import type { RecordSelection, WaitingRecords } from '../waiting-records.ts';
@@ -54,8 +54,7 @@ export const listScheduledRecordsHandler = defineHandler({
   api: apis.listScheduledRecords,
   access: ({ checkedByHandler }) => checkedByHandler(describeTopic),
   handle: async (broker, request, { access }) => {
-    const rejection =
-      checkFeatureLevel(jackdawLevels.guarded, broker.image(), 'listing scheduled records') ?? checkOffsets(request);
+    const rejection = checkOffsets(request);
     if (rejection !== null) return { throttleTimeMs: 0, ...rejection, topics: [] };
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
     const limit = Math.min(Math.max(request.limit, 0), maxListed);
@@ -91,8 +90,6 @@ export const alterScheduledRecordsHandler = defineHandler({
       naming(writeTopic, ({ name }) => name),
     ),
   handle: async (broker, request, { connection }) => {
-    const rejection = checkFeatureLevel(jackdawLevels.guarded, broker.image(), 'altering scheduled records');
-    if (rejection !== null) return alterError(request, rejection);
     const kind = decisions.get(request.action);
     if (kind === undefined) {
       const errorMessage = `invalid action ${request.action}: expected 0 (deliver) or 1 (drop)`;

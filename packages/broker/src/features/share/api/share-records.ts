@@ -5,7 +5,7 @@
  * Both need READ on the topic, because a handler's error can quote the job's data.
  */
 import type { Offset } from '@jackdaw/base';
-import { coordinatorTopics, jackdawLevels } from '@jackdaw/metadata';
+import { coordinatorTopics } from '@jackdaw/metadata';
 import {
   apis,
   authorizationErrorFor,
@@ -30,7 +30,6 @@ import type { BrokerServices } from '../../../api/dispatch/broker-services.ts';
 import { defineHandler, type RequestContext } from '../../../api/dispatch/handler.ts';
 import { findProtected } from '../../../api/shared/protected-topics.ts';
 import { hasShareGroups } from '../../../core/groups/share-groups.ts';
-import { checkFeatureLevel } from '../../../core/quorum/feature-level.ts';
 import { findLeaderPartition, type LeaderPartition } from '../../../core/replica/topic-lookup.ts';
 import { to } from '../../../core/security/access-guard.ts';
 import { isQueueGroup } from '../job-control.ts';
@@ -129,7 +128,7 @@ function findReadableTopic(broker: BrokerServices, topicId: string, { access }: 
   const topic = image.topicsById.get(topicId);
   if (topic !== undefined && !access.allows(readTopic, topic.name)) return authorizationErrorFor(readTopic.resourceType);
   if (!hasShareGroups(image)) return { errorCode: ErrorCode.UNSUPPORTED_VERSION };
-  return checkFeatureLevel(jackdawLevels.since060, image, 'managing jobs') ?? topic ?? { errorCode: ErrorCode.UNKNOWN_TOPIC_ID };
+  return topic ?? { errorCode: ErrorCode.UNKNOWN_TOPIC_ID };
 }
 
 async function describePartition(

@@ -3,7 +3,6 @@
  * the locks that it held under an earlier leader. Each partition gets its results once the acknowledgements are persisted.
  */
 import { maxMemberIdLength } from '@jackdaw/coordinator';
-import { supportsJobControl, supportsJobFeatures } from '@jackdaw/metadata';
 import { apis, ErrorCode, isError, limitErrorDetails, maxRequestedLockMs } from '@jackdaw/protocol';
 import type { ShareLockResult, UpdateShareLocksRequest, UpdateShareLocksResponseDraft } from '@jackdaw/protocol';
 import { acknowledgeType, maxDeliveryCount, type LockUpdate } from '@jackdaw/share';
@@ -34,8 +33,8 @@ export const updateShareLocksHandler = defineHandler({
       checkedByHandler(readTopic),
     ),
   handle: async (broker, request, context) => {
-    if (!hasShareGroups(broker.image()) || !supportsJobFeatures(broker.image())) {
-      return failed({ errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage: 'UpdateShareLocks needs jackdaw.version 4.' });
+    if (!hasShareGroups(broker.image())) {
+      return failed({ errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage: 'UpdateShareLocks needs share.version 1.' });
     }
     const { sessions, partitions } = broker.features.shares;
     const { groupId, memberId, previousMemberId } = request;
@@ -90,7 +89,7 @@ async function updatePartition(
   const { owner } = context.connection;
   if (!readableTopics(broker, context)(topicPartition.topicId)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   const { longestBackoffMs, isRenewEnabled } = partitions.configOf(groupId);
-  const updates = toUpdates(records, longestBackoffMs, supportsJobControl(broker.image()));
+  const updates = toUpdates(records, longestBackoffMs);
   if (updates === null) return ErrorCode.INVALID_REQUEST;
   const isRenewal = !isCheckIn && previousMemberId === null && updates.some(({ type }) => type === acknowledgeType.renew);
   if (isRenewal && !isRenewEnabled) return ErrorCode.INVALID_RECORD_STATE;
@@ -102,7 +101,7 @@ async function updatePartition(
 }
 
 /** Returns null if the records are malformed. */
-function toUpdates(records: Records, longestBackoffMs: number, mayPostpone: boolean): LockUpdate[] | null {
+function toUpdates(records: Records, longestBackoffMs: number): LockUpdate[] | null {
   if (records.length > maxRecordsPerPartition) return null;
   const updates: LockUpdate[] = [];
   for (const record of records) {
@@ -118,8 +117,8 @@ function toUpdates(records: Records, longestBackoffMs: number, mayPostpone: bool
       deliveryCountLimit: deliveryCountLimit < 1 ? undefined : Math.min(deliveryCountLimit, maxDeliveryCount),
       errorMessage: errorMessage?.slice(0, maxErrorMessageLength),
       errorDetails: record.errorDetails === null ? undefined : limitErrorDetails(record.errorDetails),
-      isPostponed: mayPostpone && record.isPostponed,
-      mayBeBystander: mayPostpone && record.mayBeBystander,
+      isPostponed: record.isPostponed,
+      mayBeBystander: record.mayBeBystander,
       lockMs: record.lockMs < 1 ? undefined : Math.min(record.lockMs, maxRequestedLockMs),
     });
   }

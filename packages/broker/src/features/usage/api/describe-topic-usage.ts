@@ -25,7 +25,7 @@ export const describeTopicUsageHandler = defineHandler({
     const nowMs = (): number => broker.clock.monotonicMs();
     const selected = request.topics && new Set(request.topics);
     const sources = { image: broker.image(), groups: broker.groups, lag, schedules };
-    const dependentsOf = request.wantsDependents ? await listDependents(sources, { topics: selected, access, slices }) : null;
+    const dependentsOf = await listDependents(sources, { topics: selected, access, slices });
     const startMs = nowMs();
     await usage.refresh(slices);
     const isVisible = visibilityFor(context);
@@ -40,7 +40,7 @@ export const describeTopicUsageHandler = defineHandler({
       const { users: seen, ...times } = usage.observe(topic, startMs);
       const users = isListing ? [] : await listUsers(seen, { isVisible, maxUsers, slices, nowMs });
       maxUsers -= users.length;
-      topics.push({ name, topicId: topic.id, ...times, users, dependents: dependentsOf?.(name) ?? [] });
+      topics.push({ name, topicId: topic.id, ...times, users, dependents: dependentsOf(name) });
     }
     const brokerIds = [...broker.image().brokers.keys()];
     return {
@@ -49,7 +49,7 @@ export const describeTopicUsageHandler = defineHandler({
       brokerIds,
       observedMs: usage.observedMs(startMs),
       topics,
-      hasDependents: request.wantsDependents,
+      hasDependents: true,
     };
   },
   errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, brokerIds: [], observedMs: 0, topics: [] }),
