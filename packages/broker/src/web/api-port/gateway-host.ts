@@ -94,7 +94,7 @@ function idOf({ brokerId }: { readonly brokerId: number }): number {
 async function decodeLarge(scans: ScanThread, batch: LargeBatch): Promise<DecodedPart> {
   const { topic, partition, bytes, from, to, maxRecords: limit, maxText, maxRecordText } = batch;
   const parts = [{ partition, bytes, from, to, offset: from, aborted: null }];
-  const whole = { terms: { contains: '', where: '' }, isBackward: false, form: 'line' } as const;
+  const whole = { terms: { contains: '' }, isBackward: false, form: 'line' } as const;
   const [scanned] = await scans.scan({ topic, parts, ...whole, limit, maxText, maxRecordText }, batch.owner);
   return { records: scanned?.found ?? [], next: scanned?.from ?? to };
 }
