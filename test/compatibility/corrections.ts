@@ -16,13 +16,13 @@ export const corrections: readonly Correction[] = [
     reason: 'these lists are always empty from jackdaw.version 7',
   },
   {
-    step: /broker config get 1 --all/,
-    value: /^jackdaw\.(balance\.(drain|fill)|console\.dev\.options|instance|(rack|volume)\.warning)$/,
+    step: /broker config get 1 --all|brokers\/1\/configs$/,
+    value: /^(\.data\[)?jackdaw\.(balance\.(drain|fill)|console\.dev\.options|instance|(rack|volume)\.warning)(]|$)/,
     reason: "only Jackdaw's programs set these keys, so they are listed only if they are set",
   },
   {
-    step: /broker config get 1 --all/,
-    value: /^jackdaw\.(console\.max\.sessions|http\.stream\.max\.partitions)$/,
+    step: /broker config get 1 --all|brokers\/1\/configs$/,
+    value: /^(\.data\[)?jackdaw\.(console\.max\.sessions|http\.stream\.max\.partitions)(]|$)/,
     reason: 'these limits are fixed',
   },
 ];

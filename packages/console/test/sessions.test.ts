@@ -1,7 +1,7 @@
 /** Tests when sessions end. An expired session aborts its signal, and thus its streams, without a further request. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { Limits, Prng, type Timers } from '@jackdaw/base';
+import { limitTable, Prng, type Timers } from '@jackdaw/base';
 import type { ConsoleHost, IdentityProvider, TokenGrant } from '../src/host.ts';
 import { SessionStore } from '../src/http/session-store.ts';
 
@@ -20,7 +20,6 @@ function newHost(context: TestContext, refresh?: IdentityProvider['refresh']): C
   const clock = { monotonicMs: () => Date.now(), wallMs: () => Date.now() };
   const host: unknown = {
     clock,
-    limits: new Limits({ clock, setting: (key) => (key === 'jackdaw.console.max.sessions' ? 1_000 : null) }),
     scheduler,
     random: new Prng(1),
     identityProvider: { refresh },
@@ -65,7 +64,7 @@ test('a session in constant use ends after 12 hours', async (context) => {
 test('a user who logs in again and again evicts only their own sessions', async (context) => {
   const sessions = newSessions(context);
   const alice = logIn(sessions);
-  const bobs = Array.from({ length: 1_000 }, () => logIn(sessions, 'bob'));
+  const bobs = Array.from({ length: limitTable.consoleSessions.value }, () => logIn(sessions, 'bob'));
   assert.equal((await alice.use())?.aborted, false);
   assert.deepEqual(await Promise.all(bobs.slice(0, 2).map(async ({ use }) => (await use()) !== undefined)), [false, true]);
 });

@@ -65,10 +65,9 @@ export const httpLimits = {
     exceeded: 'the consumer is deleted',
   }),
   // A script that logs in every second and never logs out leaves 3,600 sessions, because each lasts an hour.
-  consoleSessions: pool({
+  consoleSessions: fixed({
     what: 'console sessions',
     unit: 'count',
-    key: 'jackdaw.console.max.sessions',
     value: 10_000,
     exceeded: 'the user with the most loses the least recently used one',
   }),
@@ -83,12 +82,11 @@ export const httpLimits = {
   }),
   // The id of a server-sent event holds an offset for each partition. A client resumes by sending that id back, so it must fit in
   // the 32 KiB limit on HTTP headers.
-  streamPartitions: ceiling({
+  streamPartitions: fixed({
     what: 'partitions of an event stream',
     unit: 'count',
-    key: 'jackdaw.http.stream.max.partitions',
     value: 2_000,
-    exceeded: 'status 400',
+    exceeded: 'status 400. Use several streams',
   }),
   // Twice the default of `max.message.bytes`, which limits a whole batch.
   httpDataBytes: fixed({

@@ -2,7 +2,7 @@
  * The sessions that began on this broker. Other brokers query them, so that only this broker ever uses a session's refresh token.
  */
 import { setMaxListeners } from 'node:events';
-import type { Ledger, Timer } from '@jackdaw/base';
+import { Ledger, limitTable, type Timer } from '@jackdaw/base';
 import { ownerOf } from '@jackdaw/http';
 import type { ConsoleHost, ConsoleUser, SessionAction, SessionState, TokenGrant } from '../host.ts';
 
@@ -35,11 +35,10 @@ export class SessionStore {
   readonly #host: ConsoleHost;
   /** The sessions by secret, least recently used first. */
   readonly #sessions = new Map<string, Session>();
-  readonly #ledger: Ledger;
+  readonly #ledger = new Ledger(limitTable.consoleSessions.value);
 
   constructor(host: ConsoleHost) {
     this.#host = host;
-    this.#ledger = host.limits.ledgerOf('consoleSessions');
   }
 
   /** Returns the new session's secret. `grant` is null for a password login. */

@@ -1,6 +1,7 @@
 /**
  * Parses an event stream's parameters from the URL and the Last-Event-ID header.
  */
+import { limitTable } from '@jackdaw/base';
 import type { TopicState } from '@jackdaw/http';
 import type { Call } from '../http/call.ts';
 import { timeOf, validTimes } from '../http/times.ts';
@@ -25,7 +26,7 @@ export interface EventQuery {
   readonly isolationLevel: IsolationLevel;
 }
 
-export function eventQueryOf({ query, request: { headers }, host: { limits } }: Call, topic: TopicState): EventQuery {
+export function eventQueryOf({ query, request: { headers } }: Call, topic: TopicState): EventQuery {
   expectQueryNames(query);
   const header = headers['last-event-id'];
   // Prefer the header to the query parameter. A reconnecting browser sends its latest event id in the header, but reuses its
@@ -34,9 +35,10 @@ export function eventQueryOf({ query, request: { headers }, host: { limits } }: 
     typeof header === 'string' && header !== '' ? header : (query.get('last-event-id') ?? query.get('lastEventId') ?? '');
   const partitions = partitionsIn(query.get('partition') ?? '', topic);
   const count = partitions?.length ?? topic.partitions.size;
-  if (!limits.admits('streamPartitions', count)) {
-    const remedy = 'select fewer partitions, such as partition=0,1,2';
-    throw new RestError(restCodes.badRequest, `${remedy}. ${limits.explain('streamPartitions', count)}`);
+  const max = limitTable.streamPartitions.value;
+  if (count > max) {
+    const remedy = 'select fewer, such as partition=0,1,2';
+    throw new RestError(restCodes.badRequest, `the stream would read ${count} partitions, but the limit is ${max}; ${remedy}`);
   }
   return {
     partitions,

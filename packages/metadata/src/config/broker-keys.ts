@@ -36,7 +36,22 @@ const tables = [
   acceptedBrokerKeys,
 ] as const;
 
-export const brokerConfigKeys: ConfigTable = tableOf(withLimitKeys(tables.flat()));
+/** Only Jackdaw's own programs set these. The manual leaves them out, and DescribeConfigs lists them only if they are set. */
+export const internalBrokerKeys: ReadonlySet<string> = new Set<BrokerKey>([
+  'jackdaw.balance.drain',
+  'jackdaw.balance.fill',
+  'jackdaw.console.dev.options',
+  'jackdaw.instance',
+  'jackdaw.rack.warning',
+  'jackdaw.volume.warning',
+]);
+
+const declaredKeys = tables.flat().map((key) => (internalBrokerKeys.has(key.name) ? { ...key, isDynamicOnly: true } : key));
+
+/** The keys that are derived from `limitTable` alone. The manual lists them with the limits. */
+export const derivedLimitKeys: ConfigTable = tableOf(keysOfLimits(declaredKeys));
+
+export const brokerConfigKeys: ConfigTable = tableOf(withLimitsListed(declaredKeys), [...derivedLimitKeys.values()]);
 
 type NamesOf<Type extends ConfigType> = Extract<(typeof tables)[number][number], { type: Type }>['name'];
 
@@ -46,24 +61,23 @@ export type StringKey = NamesOf<'string' | 'password' | 'class'>;
 export type ListKey = NamesOf<'list'>;
 export type BrokerKey = NumberKey | BooleanKey | StringKey | ListKey;
 
-/**
- * Adds a config key for each adjustable limit in `limitTable` that `declared` lacks, and makes DescribeConfigs list
- * every limit even if it is unset.
- */
-function withLimitKeys(declared: readonly ConfigKey[]): ConfigKey[] {
-  const limits = adjustableNames.map((name) => limitTable[name]);
-  const limitKeys = new Set<string>(limits.map(({ key }) => key));
-  const declaredKeys = new Set(declared.map(({ name }) => name));
-  const rows = limits
-    .filter(({ key }) => !declaredKeys.has(key))
+/** Makes DescribeConfigs list every limit, even if it is unset. */
+function withLimitsListed(declared: readonly ConfigKey[]): ConfigKey[] {
+  const limitKeys = new Set<string>(adjustableNames.map((name) => limitTable[name].key));
+  return declared.map((key) => (limitKeys.has(key.name) ? { ...key, isDynamicOnly: false } : key));
+}
+
+/** Returns a config key for each adjustable limit in `limitTable` that `declared` lacks. */
+function keysOfLimits(declared: readonly ConfigKey[]): ConfigKey[] {
+  const declaredNames = new Set(declared.map(({ name }) => name));
+  const rows = adjustableNames
+    .map((name) => limitTable[name])
+    .filter(({ key }) => !declaredNames.has(key))
     .map(({ key, value, what, isCommon, dynamicMin }) => {
       const automatic = typeof value === 'number' ? `${value}` : "a value that follows from the broker's memory";
       const minimum = dynamicMin === undefined ? '' : ` A dynamic value must be at least ${dynamicMin}.`;
       const doc = `Limit on the ${what}. -1 means ${automatic}.${minimum}`;
       return `${key} long -1 >=-1 cluster ${isCommon ? 'medium' : 'low'}\n  ${doc}`;
     });
-  return [
-    ...declared.map((key) => (limitKeys.has(key.name) ? { ...key, isDynamicOnly: false } : key)),
-    ...readKeyTable(rows.join('\n'), { status: 'honoured' }),
-  ];
+  return readKeyTable(rows.join('\n'), { status: 'honoured' });
 }

@@ -7,6 +7,7 @@
 import { brokerConfigKeys } from './broker-keys.ts';
 import type { ConfigKey, ConfigSynonym, ConfigTable, ConfigType } from './config-key.ts';
 import type { ConfigMap, ConfigView, IgnoredConfig } from './config-view.ts';
+import { removedBrokerKeys } from './foreign-keys.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
 import { brokerKeyNamed, listenerKeyOf } from './listener-keys.ts';
 import { mirrorConfigKeys } from './mirror-keys.ts';
@@ -109,7 +110,7 @@ function withIgnored(entries: ConfigEntry[], scope: IgnoredConfig['scope'], opti
   const configSource = scope === 'broker' ? configSources.dynamicBroker : configSources.dynamicDefaultBroker;
   const byName = new Map(entries.map((one) => [one.name, one]));
   for (const { name, value } of options.view.ignored.filter((one) => one.scope === scope && isRequested(one.name))) {
-    const key = brokerKeyNamed(name);
+    const key = brokerKeyNamed(name) ?? removedBrokerKeys.get(name);
     if (key === undefined) continue;
     const all = scope === 'broker' ? brokerSynonyms(name, options.view) : [];
     byName.set(name, { ...entry({ ...key, name }, { value, all, readOnly: false, options }), configSource });

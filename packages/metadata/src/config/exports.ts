@@ -15,6 +15,8 @@ export type {
 export { balanceModes } from './broker-keys-balance.ts';
 export {
   brokerConfigKeys,
+  derivedLimitKeys,
+  internalBrokerKeys,
   type BooleanKey,
   type BrokerKey,
   type ListKey,

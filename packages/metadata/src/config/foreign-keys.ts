@@ -1,8 +1,23 @@
 /**
- * Names that appear in Kafka config files but are not Kafka 4 broker configs: removed or internal configs, and those read only
+ * Names that appear in config files but are not configs of Kafka 4 or Jackdaw: removed or internal configs, and those read only
  * by a plug-in or container image. Like Kafka, the broker accepts any value for them, but it also logs why they have no effect.
  * DescribeConfigs lists them only if they are set.
  */
+
+import { readKeyTable, tableOf } from './key-table.ts';
+
+const removedReason = 'Removed in Jackdaw 0.9.0: this limit is now fixed.';
+
+/** Jackdaw's former dynamic configs. A cluster may still store them, so DescribeConfigs needs their types. */
+export const removedBrokerKeys = tableOf(
+  readKeyTable(
+    `
+jackdaw.console.max.sessions long null - cluster low
+jackdaw.http.stream.max.partitions long null - cluster low
+`,
+    { status: 'accepted', doc: removedReason },
+  ),
+);
 
 /** Prefixes of config names defined by users, plug-ins or vendors, and of all ZooKeeper configs. */
 export const openBrokerKeyPrefixes = ['listener.name.', 'rsm.config.', 'rlmm.config.', 'confluent.', 'quorum.', 'zookeeper.'];
@@ -12,6 +27,7 @@ const providerPrefix = 'config.providers.';
 
 /** Configs grouped by the reason why they are ignored. Each row is a name, optionally followed by its replacement. */
 const sections: readonly (readonly [reason: string, rows: string])[] = [
+  [removedReason, [...removedBrokerKeys.keys()].join('\n')],
   [
     'Removed in Kafka 4 or earlier.',
     `

@@ -7,6 +7,7 @@
 import { adjustableNames, limitTable, type ValidationError } from '@jackdaw/base';
 import { brokerConfigKeys } from './broker-keys.ts';
 import type { ConfigKey } from './config-key.ts';
+import { removedBrokerKeys } from './foreign-keys.ts';
 import { guardProblem, missingGuard } from './guard-keys.ts';
 import { validateInheritedValue } from './inherited-values.ts';
 import { listenerKeyOf } from './listener-keys.ts';
@@ -34,6 +35,7 @@ export function validateBrokerConfigChange(change: BrokerConfigChange): Validati
   if (guard !== null) return `Invalid value for configuration ${change.name}: ${guardProblem(guard, change.value ?? '')}`;
   const listenerKey = listenerKeyOf(change.name);
   if (listenerKey !== null) return validateListenerConfigChange(change, listenerKey.key);
+  if (removedBrokerKeys.has(change.name)) return `${change.name} no longer exists, because this limit is now fixed`;
   const key = brokerConfigKeys.get(change.name);
   if (key === undefined) return unknownName(brokerConfigKeys, 'broker', change.name);
   if (key.updateMode === 'read-only') return `Cannot update these configs dynamically: [${key.name}]`;

@@ -97,3 +97,16 @@ test("share.auto.offset.reset accepts the durations that Kafka's does", () => {
   for (const duration of ['P1Y', 'P1W', 'P', 'PT', 'P1DT', 'PT-1H', '-PT1H', 'P1.5D', 'PT1M1H', 'P99999999999999999999D'])
     assert.match(validateGroupConfig('share.auto.offset.reset', `by_duration:${duration}`) ?? '', /must be earliest/, duration);
 });
+
+test('a stored value of a removed key is reported and listed, so that it can be unset, and a new one is rejected', () => {
+  const name = 'jackdaw.console.max.sessions';
+  const reason = `${name} no longer exists, because this limit is now fixed`;
+  assert.equal(validateBrokerConfigChange({ name, value: '5', scope: 'cluster' }), reason);
+  const view = viewOf({ cluster: { [name]: '5' } });
+  assert.deepEqual(view.ignored, [{ scope: 'cluster', name, value: '5', reason }]);
+  const entries = describeConfigs({ type: 'cluster-default' }, { view });
+  assert.deepEqual(
+    entries.map((entry) => [entry.name, entry.value]),
+    [[name, '5']],
+  );
+});

@@ -6,18 +6,18 @@
 import {
   brokerConfigKeys,
   clientMetricsConfigKeys,
+  derivedLimitKeys,
   foreignBrokerKeys,
   groupConfigKeys,
   guardKeys,
+  internalBrokerKeys,
   mirrorConfigKeys,
   openBrokerKeyPrefixes,
   topicConfigKeys,
   type ConfigKey,
   type ConfigRule,
-  type ConfigTable,
   type ForeignKey,
 } from '@jackdaw/metadata';
-import { environmentName } from './environment.ts';
 
 const introduction = `# Configuration
 
@@ -65,12 +65,13 @@ function guardRows(preventsStartup: boolean): string[] {
 
 /** Returns the contents of docs/reference/configuration.md. */
 export function configurationMarkdown(): string {
-  const honoured = [...brokerConfigKeys.values()].filter((key) => key.status === 'honoured');
+  const honoured = publicKeys().filter((key) => !derivedLimitKeys.has(key.name));
   const accepted = [...brokerConfigKeys.values()].filter((key) => key.status === 'accepted' && !guardKeys.has(key.name));
   const foreign = [...foreignBrokerKeys.values()].filter((key) => !guardKeys.has(key.name));
   return [
     introduction,
     '## Broker\n',
+    "[Limits](limits.md) lists further keys, which raise Jackdaw's limits. They are cluster-wide, and -1 means the default.\n",
     'Key | Type | Default | Allowed | Update mode | Description',
     '---|---|---|---|---|---',
     ...honoured.map((key) => row(key, false)),
@@ -117,7 +118,7 @@ export function configurationJsonSchema(): string {
     title: 'Jackdaw broker configuration',
     description: 'Supported keys in dotted form. They may also be nested, as in log: { dirs: … }.',
     type: 'object',
-    properties: Object.fromEntries(propertiesOf(brokerConfigKeys)),
+    properties: Object.fromEntries(publicKeys().map(propertyOf)),
   };
   return `${JSON.stringify(schema, null, 2)}\n`;
 }
@@ -130,19 +131,9 @@ function row(key: ConfigKey, isDefaulted: boolean): string {
     defaultText(key),
     ruleText(key.rule),
     isDefaulted ? synonymsText(key) : modeText(key),
-    `${cell(key.doc)}${environmentNote(key, isDefaulted)}${isDefaulted && key.status === 'accepted' ? ' *(no effect)*' : ''}`,
+    `${cell(key.doc)}${isDefaulted && key.status === 'accepted' ? ' *(no effect)*' : ''}`,
   ];
   return cells.join(' | ');
-}
-
-/** Lists the two environment variables of a `jackdaw.*` key. Other keys follow the general naming rule. */
-function environmentNote(key: ConfigKey, isDefaulted: boolean): string {
-  if (isDefaulted || !key.name.startsWith('jackdaw.')) return '';
-  return ` Environment: \`${environmentName(key.name)}\` or \`${shortName(key)}\`.`;
-}
-
-function shortName(key: ConfigKey): string {
-  return environmentName(key.name.slice('jackdaw.'.length));
 }
 
 function defaultText(key: ConfigKey): string {
@@ -193,12 +184,13 @@ function foreignReasonOf({ reason, successor }: ForeignKey): string {
   return successor === null ? reason : `${reason} Use \`${successor}\`.`;
 }
 
-function* propertiesOf(table: ConfigTable): Generator<[string, Record<string, unknown>]> {
-  for (const key of table.values()) {
-    if (key.status === 'accepted') continue;
-    const defaults = key.defaultValue === null ? {} : { default: key.defaultValue };
-    yield [key.name, { ...typeSchema(key), description: key.doc, ...defaults }];
-  }
+function publicKeys(): ConfigKey[] {
+  return [...brokerConfigKeys.values()].filter((key) => key.status === 'honoured' && !internalBrokerKeys.has(key.name));
+}
+
+function propertyOf(key: ConfigKey): [string, Record<string, unknown>] {
+  const defaults = key.defaultValue === null ? {} : { default: key.defaultValue };
+  return [key.name, { ...typeSchema(key), description: key.doc, ...defaults }];
 }
 
 function typeSchema(key: ConfigKey): Record<string, unknown> {

@@ -160,6 +160,6 @@ function keyOf(variable: string): string {
     .toLowerCase()
     .replace(/_{1,3}/g, (run) => (run.length === 1 ? '.' : run.length === 2 ? '_' : '-'));
   // Allow JACKDAW_DURABILITY as a short form of JACKDAW_JACKDAW_DURABILITY.
-  if (prefix === 'JACKDAW_' && !brokerConfigKeys.has(name) && brokerConfigKeys.has(`jackdaw.${name}`)) return `jackdaw.${name}`;
+  if (prefix === 'JACKDAW_' && !brokerConfigKeys.has(name) && isKnownKey(`jackdaw.${name}`)) return `jackdaw.${name}`;
   return name;
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { brokerConfigKeys, topicConfigKeys } from '@jackdaw/metadata';
+import { brokerConfigKeys, derivedLimitKeys, internalBrokerKeys, topicConfigKeys } from '@jackdaw/metadata';
 import { configurationJsonSchema, configurationMarkdown } from '../../../src/runtime/config/docs.ts';
 
 /** Relative to packages/broker/dist/test/runtime/config. */
@@ -15,10 +15,12 @@ test('the config reference and its schema are up to date (node packages/broker/d
   assert.equal(readFileSync(new URL('configuration.schema.json', docs), 'utf8'), configurationJsonSchema());
 });
 
-test('every config key is documented with a complete sentence', () => {
+test('every config key is documented with a complete sentence, except the internal ones', () => {
   const text = configurationMarkdown();
+  const limits = readFileSync(new URL('reference/limits.md', docs), 'utf8');
   for (const key of [...brokerConfigKeys.values(), ...topicConfigKeys.values()]) {
-    assert.ok(text.includes(`\n\`${key.name}\` | `), key.name);
+    const isListed = derivedLimitKeys.has(key.name) ? limits.includes(`\`${key.name}\``) : text.includes(`\n\`${key.name}\` | `);
+    assert.equal(isListed, !internalBrokerKeys.has(key.name), key.name);
     assert.match(key.doc, /\.$/, key.name);
   }
 });

@@ -154,6 +154,13 @@ test('legacy Kafka, ZooKeeper and Bitnami keys are accepted with any value and l
   assert.deepEqual(shown, { name: 'port', value: '9093', source: 'file', place: '/s.properties line 6' });
 });
 
+test('a key that Jackdaw has removed causes a warning, in a file and in a variable', () => {
+  const files = { '/s.properties': 'jackdaw.console.max.sessions=5' };
+  const loaded = load({ file: '/s.properties', files, env: { JACKDAW_HTTP_STREAM_MAX_PARTITIONS: '5' } });
+  assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join('\n'));
+  assert.match(loaded.warnings.join(), /no effect.*jackdaw\.console\.max\.sessions, jackdaw\.http\.stream\.max\.partitions/);
+});
+
 test('a mixed-case key is treated as its lowercase form', () => {
   const loaded = load({ keys: { 'Num.Partitions': '5' } });
   assert.ok(loaded.ok);
