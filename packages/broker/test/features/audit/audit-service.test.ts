@@ -3,13 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { utf8Decode } from '@jackdaw/base';
-import { MetadataImage } from '@jackdaw/metadata';
 import type { AuditEvent } from '@jackdaw/protocol';
 import type { AuditEntry } from '../../../src/core/security/audit-entry.ts';
 import type { AuditKind } from '../../../src/core/security/audit-trail.ts';
 import { AuditQueue } from '../../../src/features/audit/audit-queue.ts';
 import { AuditService } from '../../../src/features/audit/audit-service.ts';
-import { AuditTopic, type AuditTopicOptions } from '../../../src/features/audit/audit-topic.ts';
 import { recordedTrail } from './recorded-trail.ts';
 
 const deletion: AuditEntry = {
@@ -125,9 +123,4 @@ test('while the topic is unavailable, events are queued up to a limit, and the d
   assert.ok(stored.every(({ sequence }, i) => sequence === i + 1));
   const values = service.metrics().bounded?.map(({ samples }) => [...samples()][0]?.value);
   assert.deepEqual([values, service.warnings()], [[401, report.count, 0], []]);
-});
-
-test('the topic is not created while an older broker can join the cluster', async () => {
-  const options = { image: () => new MetadataImage(), config: { view: { number: () => 1 } }, createTopic: assert.fail };
-  await assert.rejects(new AuditTopic(options as unknown as AuditTopicOptions).create(), /cluster features upgrade/);
 });

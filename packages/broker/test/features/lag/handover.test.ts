@@ -10,11 +10,12 @@ test('the positions of a shard that has moved are withdrawn only after the hando
     positions: () => [{ groupId: 'g', topicId: 'id', partition, startOffset: 7, deliveryCompleteCount: 0 }],
   });
   const shards = [shardOf(0), shardOf(1)];
-  const image = { features: new Map(), topicsById: new Map([['id', { name: 'jobs' }]]) };
+  const image = { topicsById: new Map([['id', { name: 'jobs' }]]) };
   let nowMs = 0;
   const broker = {
     groups: { shards: () => [] },
     shareStates: { shards: () => shards },
+    features: { shares: { partitions: { configOf: () => ({ autoOffsetReset: 'latest' }) } } },
     image: () => image,
     clock: { monotonicMs: () => nowMs },
   };
