@@ -35,7 +35,7 @@ export function validateInheritedValue(brokerName: string, brokerText: string): 
   const text = inheritedText(key, synonym, brokerText);
   // One topic may keep nothing, but Kafka does not allow that as the default.
   if (key.name === 'retention.ms' && text === '0') {
-    return `Invalid value 0 for configuration ${brokerName}: Value must be at least 1, or -1 for no limit`;
+    return `Invalid value 0 for configuration ${brokerName}: Value must be at least 1, or negative for no limit`;
   }
   const parsed = parseConfigValue({ ...key, name: brokerName }, text);
   return parsed.ok ? null : parsed.error;

@@ -482,7 +482,7 @@ test('broker.id is an alias of node.id and must not differ from it', () => {
 test('inconsistent values are rejected', () => {
   assert.ok(load({ keys: { 'group.min.session.timeout.ms': '0' } }).ok);
   assert.match(errorsOf({ 'group.min.session.timeout.ms': '2000000' }), /at most group\.max\.session\.timeout\.ms/);
-  assert.match(errorsOf({ 'log.retention.ms': '0' }), /at least 1, or -1 for no limit/);
+  assert.match(errorsOf({ 'log.retention.ms': '0' }), /at least 1, or negative for no limit/);
   for (const key of ['log.roll.jitter.ms', 'log.flush.interval.ms', 'log.flush.scheduler.interval.ms'])
     assert.match(errorsOf({ [key]: '-1' }), new RegExp(`${key}=-1 .*at least 0`));
   for (const sets of [
