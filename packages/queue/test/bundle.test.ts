@@ -9,8 +9,8 @@ const root = fileURLToPath(new URL('../../../../', import.meta.url));
 
 test('the bundle contains the client and the codecs, and no other part of the broker', () => {
   const bundle = readFileSync(new URL('../queue.cjs', import.meta.url), 'utf8');
-  const folders = Array.from(bundle.matchAll(/^\/\/ (?:packages\/)?(\S+?(?=\/))\S*\.[jt]s$/gm), ([, folder]) => folder);
-  assert.deepEqual(new Set(folders), new Set(['base', 'protocol', 'client', 'queue', 'codecs']));
+  const folders = Array.from(bundle.matchAll(/^\/\/ (?:packages\/|node_modules\/)?(\S+?(?=\/))\S*\.[jt]s$/gm), ([, folder]) => folder);
+  assert.deepEqual(new Set(folders), new Set(['base', 'protocol', 'client', 'queue', 'codecs', 'fastest-levenshtein']));
 });
 
 test('import and require give the same classes, and load a single file besides the check that a clone is built', () => {

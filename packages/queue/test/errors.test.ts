@@ -23,14 +23,13 @@ test('instanceof accepts the errors of another copy of the library, and their su
   assert.ok(!(new copy.RetryJobError('no', { delay: 1 }) instanceof PostponeJobError));
 });
 
-test("the job errors of older releases are recognized by name, but other libraries' errors are not", () => {
-  const named = (name: string, fields = {}): unknown => Object.assign(new Error('old'), { name }, fields);
-  assert.ok(named('RejectJobError') instanceof RejectJobError);
-  assert.ok(named('RetryJobError', { delayMs: 5 }) instanceof RetryJobError);
-  assert.ok(!(named('RetryJobError') instanceof RetryJobError));
+test("another library's error with the same name is not mistaken for ours", () => {
+  const named = (name: string, fields = {}): unknown => Object.assign(new Error('other'), { name }, fields);
+  assert.ok(!(named('RejectJobError') instanceof RejectJobError));
+  assert.ok(!(named('RetryJobError', { delayMs: 5 }) instanceof RetryJobError));
   assert.ok(!(named('KafkaError') instanceof KafkaError));
   assert.ok(
-    !(Object.defineProperty(new Error('old'), 'name', { get: () => assert.fail('unreadable') }) instanceof RejectJobError),
+    !(Object.defineProperty(new Error('other'), 'name', { get: () => assert.fail('unreadable') }) instanceof RejectJobError),
   );
 });
 
