@@ -69,6 +69,13 @@ records 1 1000 | "${host[@]}" produce "$topic"
 written=1000
 check "from the host" "${host[@]}" consume "$topic" --from-beginning --exit
 
+step "a config that the brokers cannot apply is rejected"
+if "${host[@]}" broker config set default log.roll.ms=-1 2>"$work/rejection"; then
+  echo "error: log.roll.ms=-1 was accepted" >&2
+  exit 1
+fi
+grep 'log.roll.ms.*at least 1' "$work/rejection"
+
 step "produce and consume from another container"
 records 1001 1100 | client produce "$topic" --quiet
 written=1100
