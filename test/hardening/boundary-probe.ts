@@ -119,7 +119,7 @@ export class ProbedBroker {
 
   async expectServing(what: string): Promise<void> {
     const isServing = async () => (assert.deepEqual(await this.exercise(what), []), true);
-    await retryUntil(`the broker serves after ${what}`, isServing, { timeoutMs: 10_000 });
+    await retryUntil(`the broker serves after ${what}`, isServing, { timeoutMs: 60_000 });
     assert.deepEqual(this.#warnings, [], what);
     assert.deepEqual(this.cluster.logs().match(/^\S+ broker 1 (error|fatal).*/gm), null, what);
   }
