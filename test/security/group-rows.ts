@@ -78,8 +78,9 @@ export const groupRows: Record<string, (tenants: Tenants) => Promise<void>> = {
     await settle();
   },
 
-  "Show a streams group's topology and processors": async ({ red, blue, grant, revoke }) => {
+  "Show a streams group's topology and processors": async ({ red, blue, grant, revoke, settle }) => {
     assert.equal(await red.createTopic('red.drawn'), 'NONE');
+    await settle();
     await new StreamThread(red.kafka, 'red.drawn', topologyOf('red.drawn')).heartbeat();
     assert.equal((await describeGroup(red.kafka, 'red.drawn')).group?.streams?.tasks.length, 1);
     assert.match(await blue.console.errorOf('GET', '/groups/red.drawn/processors'), /GROUP_AUTHORIZATION_FAILED/);
