@@ -23,7 +23,7 @@ const pages = [
   { kind: 'a partition', query: 'partition=2&from=17' },
   { kind: 'a text with quotes', query: 'contains=%22country%22:%22de%22' },
   { kind: 'a text that a shell would read', query: 'contains=%27%24(echo%20de)%27%0A;%20exit&from=start' },
-  { kind: 'an expression', query: 'match=json.order.country==%22DE%22&from=start' },
+  { kind: 'an expression', query: 'match=has(json.order)%26%26json.order.country==%22DE%22&from=start' },
   { kind: 'only what is committed', query: 'committed=1' },
 ] as const;
 
