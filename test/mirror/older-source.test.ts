@@ -1,11 +1,19 @@
-/** Tests mirroring from the oldest supported source, which has neither topic ids nor leader epoch checks. */
+/** Tests mirroring from the oldest supported Kafka, which has neither topic ids nor leader epoch checks, and from an old Jackdaw. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
-import { alterConfigs, commitOffsets, createTopics, deleteTopics, fetchOffsets, TransactionalProducer } from '@jackdaw/client';
+import {
+  alterConfigs,
+  commitOffsets,
+  createTopics,
+  deleteTopics,
+  describeMirrors,
+  fetchOffsets,
+  TransactionalProducer,
+} from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
-import { asKafka11 } from './older-source.ts';
-import { endOf, isCopied, mirror, mirroredPartitions, promote, recordsOf, twoClusters } from './two-clusters.ts';
+import { asKafka11, atLevel5 } from './older-source.ts';
+import { endOf, isCopied, mirror, mirroredPartitions, mirroredTopics, promote, recordsOf, twoClusters } from './two-clusters.ts';
 
 test('records, transactions, configs and groups are mirrored from Kafka 1.1', async (context) => {
   const { source, from, to } = await twoClusters(context);
@@ -52,4 +60,13 @@ test('a topic without an id that was recreated during a pause is detected as dif
   await retryUntil('the reason', async () => /batch at offset 1 differs/.test(await problem()));
   assert.equal(await endOf(to, 'orders'), 2);
   assert.deepEqual(await recordsOf(to, 'orders'), before);
+});
+
+test('a mirror copies nothing from a Jackdaw cluster below level 7, and says how to raise the level', async (context) => {
+  const { source, from, to } = await twoClusters(context);
+  await createTopics(from, [{ name: 'orders', partitions: 1 }]);
+  await mirror(to, { 'bootstrap.servers': await atLevel5(context, source.bootstrapServers) });
+  const remedy = /has jackdaw\.version 5, .* raise it with `jackdaw cluster features upgrade`/;
+  await retryUntil('the reason', async () => remedy.test(JSON.stringify(await describeMirrors(to))));
+  assert.deepEqual(await mirroredTopics(to), []);
 });

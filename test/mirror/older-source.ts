@@ -1,5 +1,5 @@
 /**
- * A proxy that makes a broker look like an older Kafka, by advertising only the API versions that the older release had.
+ * Proxies that make a broker look like an older Kafka or Jackdaw, by advertising only what the older release had.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
@@ -25,7 +25,16 @@ interface RequestHeader {
 }
 
 /** Starts a proxy for the broker at `address` that behaves like Kafka 1.1, and returns the proxy's address. */
-export async function asKafka11(context: TestContext, address: string): Promise<string> {
+export function asKafka11(context: TestContext, address: string): Promise<string> {
+  return startProxy(context, address, (apiKey) => newestVersions.get(apiKey) ?? -1);
+}
+
+/** Starts a proxy that reports `jackdaw.version` 5, and returns its address. */
+export function atLevel5(context: TestContext, address: string): Promise<string> {
+  return startProxy(context, address, () => Infinity);
+}
+
+async function startProxy(context: TestContext, address: string, newestOf: (apiKey: number) => number): Promise<string> {
   const sockets = new Set<Socket>();
   const server = createServer((client) => {
     const broker = connect(Number(address.split(':').at(-1)), '127.0.0.1');
@@ -42,7 +51,7 @@ export async function asKafka11(context: TestContext, address: string): Promise<
         apiVersion: frame.readInt16BE(6),
         correlationId: frame.readInt32BE(8),
       };
-      const newest = newestVersions.get(requestHeader.apiKey) ?? -1;
+      const newest = newestOf(requestHeader.apiKey);
       inFlight.set(requestHeader.correlationId, requestHeader);
       if (requestHeader.apiVersion <= newest) broker.write(frame);
       else if (requestHeader.apiKey === ApiKey.ApiVersions)
@@ -53,7 +62,7 @@ export async function asKafka11(context: TestContext, address: string): Promise<
     onFrames(broker, (frame) => {
       const requestHeader = inFlight.get(frame.readInt32BE(4));
       inFlight.delete(frame.readInt32BE(4));
-      client.write(requestHeader === undefined ? frame : asOlder(frame, requestHeader, port));
+      client.write(requestHeader === undefined ? frame : asOlder(frame, requestHeader, port, newestOf));
     });
   });
   server.listen(0, '127.0.0.1');
@@ -87,7 +96,7 @@ function unsupportedVersionResponse(correlationId: number, newest: number): Buff
 }
 
 /** Rewrites a response so that clients keep connecting to the proxy and see no newer API versions. */
-function asOlder(frame: Buffer, header: RequestHeader, port: number): Buffer {
+function asOlder(frame: Buffer, header: RequestHeader, port: number, newestOf: (apiKey: number) => number): Buffer {
   const reader = new Reader(frame.subarray(4));
   readResponseHeader(reader, header.apiKey, header.apiVersion);
   if (header.apiKey === ApiKey.Metadata) {
@@ -100,8 +109,10 @@ function asOlder(frame: Buffer, header: RequestHeader, port: number): Buffer {
   const schema = apis.apiVersions.response;
   const body = decodeBody(schema, header.apiVersion, reader);
   const apiKeys = body.apiKeys.flatMap((range) => {
-    const newest = newestVersions.get(range.apiKey);
-    return newest === undefined ? [] : [{ ...range, maxVersion: Math.min(range.maxVersion, newest) }];
+    const newest = newestOf(range.apiKey);
+    return newest < 0 ? [] : [{ ...range, maxVersion: Math.min(range.maxVersion, newest) }];
   });
-  return Buffer.concat(encodeResponseFrame({ schema, header, body: { ...body, apiKeys } }));
+  // The responses of Kafka 1.1 have no field for features.
+  const finalizedFeatures = [{ name: 'jackdaw.version', minVersionLevel: 5, maxVersionLevel: 5 }];
+  return Buffer.concat(encodeResponseFrame({ schema, header, body: { ...body, apiKeys, finalizedFeatures } }));
 }

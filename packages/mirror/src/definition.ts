@@ -74,6 +74,8 @@ export function sourceOptions(
     // Limit how long a silent source broker can stall the mirror. A response that keeps arriving may take longer.
     requestTimeoutMs: 15_000,
     deadlineMs: 20_000,
+    // An older Jackdaw cluster does not mark its queues, so their copies would be ordinary topics whose jobs never run.
+    rejectsOldClusters: true,
     ...clientSecurity(properties, { ignoresJaasTls: true, proxy }),
     platform,
   };
