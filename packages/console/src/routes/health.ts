@@ -3,7 +3,7 @@
  */
 import { expectDefined } from '@jackdaw/base';
 import { assessHealth, failureRiskText, findingText, quorumRisk, unknownFacts } from '@jackdaw/client';
-import type { HealthFacts, NodeReport, SickBroker } from '@jackdaw/client';
+import type { HealthFacts, SickBroker } from '@jackdaw/client';
 import type { BrokerRow, Overview } from '../contract.ts';
 import type { ConsoleHost } from '../host.ts';
 import { noRates } from '../stats/cluster-stats.ts';
@@ -82,18 +82,9 @@ function healthOf(
     hasController: survey.hasController && host.quorum().leaderId !== null,
     sickBrokers,
     partitions,
-    olderDirectories: new Map(brokers.map((broker) => [broker.id, directoriesIn(broker)])),
   };
   const findings = assessHealth(facts);
   const isUnavailable = findings.some(({ impact }) => impact === 'unavailable');
   const verdict = isUnavailable ? 'unavailable' : findings.length > 0 ? 'degraded' : 'healthy';
   return { verdict, reasons: findings.map(findingText), unknown: unknownFacts({ ...facts, members: survey.members }) };
-}
-
-/** Brokers before 0.7.0 report their disks only in their statistics, as one total. */
-function directoriesIn({ failedDirectories, disk }: BrokerRow): NodeReport['directories'] {
-  return [
-    ...failedDirectories.map((path) => ({ path, isFailed: true, isFull: false, totalBytes: -1, freeBytes: -1 })),
-    { path: '', isFailed: false, isFull: false, totalBytes: disk?.total ?? -1, freeBytes: disk?.free ?? -1 },
-  ];
 }
