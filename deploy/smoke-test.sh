@@ -124,7 +124,7 @@ wait_until 60 "broker-4 has replicas" has_share
 compose exec -T broker-1 jackdaw cluster balance
 compose exec -T broker-1 jackdaw broker drain 4 --watch
 compose stop broker-4
-compose exec -T broker-1 jackdaw broker remove 4
+compose exec -T broker-1 jackdaw broker remove 4 --yes
 compose rm -f broker-4
 check "from the host, after adding and removing a broker" "${host[@]}" consume "$topic" --from-beginning --exit
 

@@ -59,7 +59,7 @@ test('group describe shows tasks with their lag, also after the application has 
     ['0_0', 0, null],
     ['0_1', 1, null],
   ]);
-  assert.equal((await runJackdaw(cluster, 'group delete billing')).code, 0);
+  assert.equal((await runJackdaw(cluster, 'group delete billing -y')).code, 0);
 });
 
 test('group describe explains a group that is not ready, and rejects --tasks for another type of group', async () => {

@@ -63,6 +63,8 @@ export interface CommandEntry {
   readonly load: () => Promise<{ readonly command: Command }>;
   /** If set, Ctrl-C aborts the context's signal so that the command can shut down gracefully. Other commands exit immediately. */
   readonly hasGracefulShutdown?: true;
+  /** If set, the command deletes something, so it is never suggested as the correction of a typo. */
+  readonly isDestructive?: true;
 }
 
 export interface CommandGroup {

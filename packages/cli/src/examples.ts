@@ -214,7 +214,13 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['topic alter', [['topic alter orders -p 12 -c retention.ms=3600000', 'add partitions and shorten the retention']]],
-  ['topic delete', [['topic delete orders audit --if-exists --yes', 'delete without prompting']]],
+  [
+    'topic delete',
+    [
+      ['topic delete orders', 'ask first if the topic has records'],
+      ['topic delete orders audit --if-exists --yes', 'delete without prompting'],
+    ],
+  ],
   [
     'topic config',
     [

@@ -5,14 +5,17 @@
  * A command consists of a noun and a verb. Both are matched in either order, by name, by other tools' synonyms, and allowing
  * for typos. Action options in the style of Kafka's tools count as verbs. The remaining arguments are appended. Only command
  * lines that parse are suggested, so a suggestion can be run as printed.
+ *
+ * A destructive command is suggested only if the user named both its noun and its verb. A synonym or a missing noun leads to
+ * the command's help instead, and a typo to no suggestion, because `undelete` is only two letters away from `delete`.
  */
 import { shellQuote, withoutSecret } from './invocation.ts';
 import type { CommandGroup } from './command.ts';
 import { examples } from './examples.ts';
-import { nearestName } from './input/suggest.ts';
+import { destructiveOptions, nearestName } from './input/suggest.ts';
 import { groups, namesOf, singles } from './manifest.ts';
 import { parseCommandLine } from './parser.ts';
-import { optionNames } from './typed-command.ts';
+import { commandIn, optionNames } from './typed-command.ts';
 
 /** Maps noun synonyms, and the names of Kafka's tools without `kafka-` and `.sh`, to a command group or a command. */
 const nounSynonyms: ReadonlyMap<string, string> = new Map([
@@ -92,6 +95,7 @@ interface Suggestion {
   readonly operands: readonly string[];
   /** A penalty used to rank suggestions; lower is better. A typo match costs more than a synonym. */
   readonly distance: number;
+  readonly hasTypo: boolean;
 }
 
 /** Translates a kafka-configs command line for a topic or group, for example into `topic config set orders retention.ms=1`. */
@@ -118,16 +122,28 @@ export async function suggestCommand(argv: readonly string[]): Promise<string | 
   const likely = candidates.filter(({ distance }) => distance <= (candidates[0]?.distance ?? 0) + 1);
   // Try first with all options, then without those that the command does not support.
   for (const optionsFor of [(): typeof options => options, knownOptions]) {
-    for (const { path, operands } of [...likely, ...likely.flatMap(withFileOption)]) {
-      const command = path.split(' ');
-      const typed = [...command, ...operands, ...(await optionsFor(command, options)).flat()];
+    for (const candidate of [...likely, ...likely.flatMap(withFileOption)]) {
+      const command = candidate.path.split(' ');
+      const typed = [...command, ...candidate.operands, ...(await optionsFor(command, options)).flat()];
       if (!(await isValidCommand(typed))) continue;
+      if (candidate.distance > 0 && isDestructive(typed)) return helpFor(candidate);
       // Never turn a dry run into the real thing.
       return argv.some(isDryRun) && !typed.some(isDryRun) ? undefined : formatCommand(typed);
     }
   }
   const [first] = likely;
-  return first === undefined ? undefined : (examples.get(first.path)?.[0]?.[0] ?? first.path);
+  if (first === undefined) return undefined;
+  const example = examples.get(first.path)?.[0]?.[0] ?? first.path;
+  return isDestructive(example.split(' ')) ? helpFor(first) : example;
+}
+
+function isDestructive(argv: readonly string[]): boolean {
+  const options = argv.flatMap((word) => /^--([^=]+)/.exec(word)?.[1] ?? []);
+  return commandIn(argv).entry?.isDestructive === true || options.some((name) => destructiveOptions.has(name));
+}
+
+function helpFor({ path, hasTypo }: Suggestion): string | undefined {
+  return hasTypo ? undefined : `${path} --help`;
 }
 
 /**
@@ -147,10 +163,11 @@ function withClusterConfig(words: readonly string[]): readonly string[] {
   ];
 }
 
-function withFileOption({ path, operands, distance }: Suggestion): Suggestion[] {
+function withFileOption(suggestion: Suggestion): Suggestion[] {
+  const { path, operands } = suggestion;
   const [option, file] = [fileOptions.get(path), operands.at(-1)];
   if (option === undefined || file === undefined || !/[./\\]/.test(file)) return [];
-  return [{ path, operands: [...operands.slice(0, -1), option, file], distance }];
+  return [{ ...suggestion, operands: [...operands.slice(0, -1), option, file] }];
 }
 
 function isDryRun(word: string): boolean {
@@ -216,7 +233,7 @@ function candidatesFor(words: readonly string[]): Suggestion[] {
   if (first === undefined) return [];
   const behind = second === undefined ? [] : [second, ...others];
   // Map `backup restore` to the top-level `restore` command, which matching the verbs of the `backup` group would never find.
-  if (first === 'backup' && second === 'restore') return [{ path: 'restore', operands: others, distance: 0 }];
+  if (first === 'backup' && second === 'restore') return [{ path: 'restore', operands: others, distance: 0, hasTypo: false }];
   const inOrder = matchNoun(first).flatMap((thing) => commandsFor(thing, behind));
   // If the first word is exactly a command group, treat the second as its verb. Trying the words in another order would suggest
   // an unrelated command.
@@ -225,8 +242,8 @@ function candidatesFor(words: readonly string[]): Suggestion[] {
   // For a verb without a noun, prefer the topic command, and fall back to other groups that have the verb.
   const byVerb = groups.flatMap((group) => {
     const more = group.name === 'topic' ? 2 : 4;
-    return matchVerb(group, first, verbSynonyms).map(({ name, distance }) => {
-      return { path: `${group.name} ${name}`, operands: behind, distance: distance + more };
+    return matchVerb(group, first, verbSynonyms).map(({ name, distance, hasTypo }) => {
+      return { path: `${group.name} ${name}`, operands: behind, distance: distance + more, hasTypo };
     });
   });
   return [...inOrder, ...swapped, ...byVerb];
@@ -235,6 +252,7 @@ function candidatesFor(words: readonly string[]): Suggestion[] {
 interface NameMatch {
   readonly name: string;
   readonly distance: number;
+  readonly hasTypo: boolean;
 }
 
 /** Returns the groups and commands that match a noun by name, alias, synonym or typo. */
@@ -246,25 +264,30 @@ function matchNoun(typed: string): NameMatch[] {
     ...singles.map((entry) => [namesOf(entry)[0] as string, namesOf(entry)[0] as string] as const),
   ]);
   const exact = known.get(word) ?? known.get(word.replace(/s$/, ''));
-  if (exact !== undefined) return [{ name: exact, distance: 0 }];
+  if (exact !== undefined) return [{ name: exact, distance: 0, hasTypo: false }];
   const near = nearestName(word, known.keys(), maxTypos);
-  return near === undefined ? [] : [{ name: known.get(near) as string, distance: 3 }];
+  return near === undefined ? [] : [{ name: known.get(near) as string, distance: 3, hasTypo: true }];
 }
 
 /** Returns the candidate commands for a noun, given the arguments that accompany it. */
-function commandsFor({ name, distance }: NameMatch, words: readonly string[]): Suggestion[] {
+function commandsFor({ name, distance, hasTypo }: NameMatch, words: readonly string[]): Suggestion[] {
   const group = groups.find((one) => one.name === name);
-  if (group === undefined) return [{ path: name, operands: words, distance }];
+  if (group === undefined) return [{ path: name, operands: words, distance, hasTypo }];
   const [word, ...operands] = words;
   const list = group.commands.map((entry) => namesOf(entry)[0] as string);
   const usual = ['list', 'status', 'info'].find((one) => list.includes(one)) ?? list[0];
-  if (word === undefined) return [{ path: `${name} ${usual}`, operands: [], distance }];
+  if (word === undefined) return [{ path: `${name} ${usual}`, operands: [], distance, hasTypo }];
   const known = matchVerb(group, word, verbSynonymsWithNoun);
   if (known.length > 0)
-    return known.map((verb) => ({ path: `${name} ${verb.name}`, operands, distance: distance + verb.distance }));
+    return known.map((verb) => ({
+      path: `${name} ${verb.name}`,
+      operands,
+      distance: distance + verb.distance,
+      hasTypo: hasTypo || verb.hasTypo,
+    }));
   // In a command like `topic orders`, the second argument names a resource to describe.
   return list.includes('describe') && operands.length === 0
-    ? [{ path: `${name} describe`, operands: words, distance: distance + 4 }]
+    ? [{ path: `${name} describe`, operands: words, distance: distance + 4, hasTypo }]
     : [];
 }
 
@@ -278,7 +301,7 @@ function matchVerb(group: CommandGroup, word: string, synonyms: readonly (readon
     .filter((words) => words.includes(word))
     .flatMap((words) => words.flatMap((one) => known.get(one) ?? []));
   const found = new Set([...(exact === undefined ? [] : [exact]), ...others]);
-  if (found.size > 0) return [...found].map((name) => ({ name, distance: name === exact ? 0 : 1 }));
+  if (found.size > 0) return [...found].map((name) => ({ name, distance: name === exact ? 0 : 1, hasTypo: false }));
   const near = nearestName(word, known.keys(), maxTypos);
-  return near === undefined ? [] : [{ name: known.get(near) as string, distance: 3 }];
+  return near === undefined ? [] : [{ name: known.get(near) as string, distance: 3, hasTypo: true }];
 }

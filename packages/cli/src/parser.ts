@@ -181,7 +181,7 @@ export function baseParser(argv: readonly string[]): Argv<GlobalArgs> {
       describe: 'Use colors on a terminal; disable with --no-color',
       group: global,
     })
-    .option('yes', { ...flag('Do not ask for confirmation'), alias: 'y', group: global })
+    .option('yes', { ...flag('Confirm in advance; scripts need it to delete data'), alias: 'y', group: global })
     .group('help', global)
     .fail((message: string | undefined, error: Error | undefined) => {
       if (error !== undefined && error !== null) throw error;

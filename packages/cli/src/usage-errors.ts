@@ -4,7 +4,7 @@
 import type { CommandEntry, CommandGroup } from './command.ts';
 import { examples } from './examples.ts';
 import { MissingName, UsageError } from './failure.ts';
-import { nearestName } from './input/suggest.ts';
+import { nearestOption } from './input/suggest.ts';
 import { namesOf } from './manifest.ts';
 import { optionSynonyms, suggestCommand } from './near-misses.ts';
 import type { ParseFailure } from './parser.ts';
@@ -25,7 +25,7 @@ export async function explainParseFailure(failure: ParseFailure, argv: readonly 
     return new UsageError(`unexpected argument "${name}"`, meant === undefined ? helpHint(words) : didYouMean(meant));
   }
   const known = await optionNames(argv);
-  const nearest = known.find((option) => option === optionSynonyms.get(name)) ?? nearestName(name, known);
+  const nearest = known.find((option) => option === optionSynonyms.get(name)) ?? nearestOption(name, known);
   const hint = nearest === undefined ? helpHint(words) : `did you mean --${nearest}?`;
   return new UsageError(`unknown option ${asOption.replace(/=.*/s, '')}`, hint);
 }

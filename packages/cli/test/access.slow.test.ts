@@ -55,13 +55,14 @@ test('ACLs can be created, listed, tested and removed', async () => {
     ['acl test alice write --topic orders-secret --host 192.0.2.9', 1, /refused +deny all topic orders-secret for User:\*/],
     ['acl test bob read --topic orders-1', 1, /refused +no ACL allows it/],
     ['acl test root alter --cluster', 0, /allowed +in super\.users/],
-    ['acl remove alice write --topic orders-*', 0, /User:alice +allow +write/],
+    ['acl remove alice write --topic orders-* -y', 0, /User:alice +allow +write/],
     [
       'acl list alice -o kafka',
       0,
       /^Current ACLs for resource `ResourcePattern\(resourceType=TOPIC, name=orders-, patternType=PREFIXED\)`: \n/,
     ],
-    ['acl remove alice', 0, /2 ACL\(s\) at .* will be deleted/],
+    ['acl remove alice', 2, /2 ACL\(s\) .* requires confirmation/],
+    ['acl remove alice -y', 0, /2 ACL\(s\) at .* will be deleted/],
     ['acl remove alice', 0, /no matching ACLs/],
   ]);
 });
@@ -105,7 +106,8 @@ test('passwords are read from a file, standard input or, with a warning, the com
   );
   assert.match((await run('user password alice --password-file -', '')).stderr, /the password is empty/);
   await expectOutputs([
-    ['user delete alice', 0, /1 ACL\(s\) still refer to User:alice/],
+    ['user delete alice', 2, /credentials of alice .* requires confirmation/],
+    ['user delete alice -y', 0, /1 ACL\(s\) still refer to User:alice/],
     ['user delete alice', 1, /user "alice" does not exist/],
   ]);
 });
@@ -114,7 +116,7 @@ test('the hint of user delete quotes the name for the shell', { skip: process.pl
   await run('user create a;b --password-file -', 'secret');
   await expectOutputs([
     ['acl allow User:a;b read --topic t', 0, /allowed/],
-    ['user delete a;b', 0, /acl remove 'User:a;b'/],
+    ['user delete a;b -y', 0, /acl remove 'User:a;b'/],
   ]);
   await run('acl remove User:a;b --yes');
 });

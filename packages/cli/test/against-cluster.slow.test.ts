@@ -175,7 +175,8 @@ test('a group can consume, show its lag, have its offsets reset and be deleted',
   );
   assert.equal((await run(['group', 'reset-offsets', group, '--topic', topic, '--to-offset', '1', '--execute'])).code, 0);
   assert.equal((await run(['consume', topic, '-g', group, '-n', '3', '--timeout-ms', '20000'])).stdout, '2\n3\n4\n');
-  assert.equal((await run(['group', 'delete', group, `${group}-nope`])).code, 4);
+  assert.equal((await run(['group', 'delete', group])).code, 2);
+  assert.equal((await run(['group', 'delete', group, `${group}-nope`, '-y'])).code, 4);
 });
 
 test('the cluster, broker, quorum and doctor commands succeed', { skip }, async () => {

@@ -140,7 +140,7 @@ test('each record of a share group is printed once unless it is released', { ski
   const reset = await jackdaw(['group', 'reset-offsets', group, '--all-topics', '--to-earliest', '--execute', '-b', bootstrap]);
   assert.equal(reset.code, 0, reset.stderr);
   assert.deepEqual(await share('-n', '1'), ['0'], 'the queue begins again');
-  const deleted = await jackdaw(['group', 'delete', group, '-b', bootstrap, '-o', 'kafka']);
+  const deleted = await jackdaw(['group', 'delete', group, '-y', '-b', bootstrap, '-o', 'kafka']);
   assert.match(deleted.stdout, /Deletion of requested share groups \('.*'\) was successful/);
 });
 

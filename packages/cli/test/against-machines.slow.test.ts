@@ -65,7 +65,7 @@ test('replicas that share a machine are reported, block its restart, and are sep
 });
 
 test('voters that share a machine are reported, and block its restart if they are needed for a majority', async () => {
-  const removed = await run('quorum remove 5');
+  const removed = await run('quorum remove 5 -y');
   assert.equal(removed.code, 0, removed.stderr);
   await cluster.waitFor('the warnings', async () => (await health()).warnings.length > 0);
   assert.match((await health()).warnings.join('\n'), /^voters 1, 2 share machine a; .*\nvoters 3, 4 share machine b; /);

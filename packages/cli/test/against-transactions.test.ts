@@ -74,7 +74,8 @@ test('an open transaction can be listed, described and aborted', { skip }, async
   assert.deepEqual(described[0].partitions, [{ topic, partition: 0 }]);
   const hanging = await run(`txn find-hanging ${topic} --older-than 0s`);
   assert.match(hanging.stdout + hanging.stderr, /no hanging transactions/);
-  const aborted = await run(`transaction abort ${transactionalId}`);
+  assert.equal((await run(`transaction abort ${transactionalId}`)).code, 2);
+  const aborted = await run(`transaction abort ${transactionalId} -y`);
   assert.match(aborted.stderr, /records of any open transaction are discarded.*\naborted the transaction of/);
   await assert.rejects(producer.commit(), { name: 'KafkaError' });
   assert.equal(await committed(), '1\n2\n');

@@ -65,7 +65,7 @@ test('draining and removing a broker under load causes no errors, losses or dupl
     /BROKER_RUNNING: broker 3 is running, and would register again immediately\nhint: stop it/,
   );
   await cluster.broker(3).stop();
-  const removed = await run('broker remove 3');
+  const removed = await run('broker remove 3 -y');
   assert.equal(removed.code, 0, removed.stderr);
   assert.match(removed.stderr, /^without node 3, nodes 1 and 2 are the only voters: .*add another voter with .* quorum add ID/);
   assert.match(removed.stderr, /node 3 is no longer a voter; the voters are 1, 2\nbroker 3 was removed/);

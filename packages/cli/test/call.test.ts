@@ -63,7 +63,10 @@ test('a hint to delete a cluster includes its directory and works when pasted in
   const rejected = await jackdaw(['dev', 'up', '-n', '3', '--data-dir', clusters[1]], { env });
   assert.equal(rejected.code, 2);
   const hinted = /`([^`]+ dev down --clean [^`]+)`/.exec(rejected.stderr)?.[1] ?? '';
-  const said = execFileSync('sh', ['-c', `${hinted} 2>&1`], { env: { ...process.env, ...env }, encoding: 'utf8' });
+  const runInShell = (line: string): string =>
+    execFileSync('sh', ['-c', `${line} 2>&1`], { env: { ...process.env, ...env }, encoding: 'utf8' });
+  assert.throws(() => runInShell(hinted), { status: 2, stdout: /add --yes/ });
+  const said = runInShell(`${hinted} --yes`);
   assert.match(said, /the data of 1 broker\(s\) in .* will be permanently deleted: 1 topic\(s\), /);
   assert.deepEqual(
     clusters.map((directory) => existsSync(join(directory, 'broker-1'))),

@@ -106,7 +106,7 @@ test('trim shows the resolved time, rejects one in the far future, and mentions 
 test('configs of topics and brokers take units', async () => {
   await succeed('topic create weekly -c retention.ms=7d');
   assert.match(await succeed('topic describe weekly'), /retention\.ms=604800000 +\(7d, topic\)/);
-  await succeed('broker config set default log.retention.ms=3d');
+  await succeed('broker config set default log.retention.ms=3d -y');
   await cluster.waitFor('the default', async () => /log\.retention\.ms +259200000/.test(await succeed('broker config get 2')));
   assert.match(await succeed('broker config get default'), /log\.retention\.ms +259200000 +dynamic-default +3d/);
   await succeed('broker config unset default log.retention.ms');

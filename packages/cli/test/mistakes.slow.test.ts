@@ -56,6 +56,7 @@ test('a script is told how many records a topic config deletes, and succeeds', a
   assert.match(await preview('-c cleanup.policy=compact'), /up to 4 of the 4 record.* latest record of each key/);
   assert.equal(await preview('-c retention.ms=30d -c retention.bytes=1GB'), '');
   assert.match(await stderrOf('scripts run kafka-configs --alter --topic aged --add-config retention.ms=86400000'), /about 3 of/);
+  assert.match(await stderrOf('topic config set aged retention.ms=7', 2), /can delete records .* requires confirmation/);
   assert.match(await stderrOf('topic config set aged retention.ms=7 -q -y'), /about 4 of the 4 .*\n.*counts milliseconds/);
   assert.match(await stderrOf('topic config unset aged retention.m'), /has no override of retention.m,/);
   await fill('table', { 'cleanup.policy': 'compact' });
@@ -66,11 +67,11 @@ test('a change of a broker default names the topics that inherit it', async () =
   await fill('inheriting');
   await fill('overriding', { 'retention.ms': '-1' });
   for (const id of ['default', '1']) {
-    const warnings = await stderrOf(`broker config set ${id} log.retention.ms=1d`);
+    const warnings = await stderrOf(`broker config set ${id} log.retention.ms=1d -y`);
     assert.match(warnings, /about 3 of the 4 record\(s\) of topic "inheriting"/);
     assert.doesNotMatch(warnings, /overriding/);
     assert.equal(await stderrOf(`broker config set ${id} log.retention.ms=-1`), '');
-    assert.match(await stderrOf(`broker config unset ${id} log.retention.ms`), /about 2 of the 4 .* "inheriting"/);
+    assert.match(await stderrOf(`broker config unset ${id} log.retention.ms -y`), /about 2 of the 4 .* "inheriting"/);
   }
 });
 
@@ -200,7 +201,7 @@ test('a change of a default reports what ACLs hide as unknown, and names no hidd
   const guarded = await startCluster({ config });
   t.after(() => guarded.stop());
   const run = (line: string) => jackdaw([...line.split(' '), '--bootstrap-server', guarded.bootstrapServers]);
-  const setDefault = async (pair: string) => (await run(`broker config set default ${pair}`)).stderr;
+  const setDefault = async (pair: string) => (await run(`broker config set default ${pair} -y`)).stderr;
   await guarded.createTopic('mine', { configs: { 'retention.ms': '-1' } });
   await guarded.createTopic('secret', { configs: { 'retention.ms': '-1', 'jackdaw.protected': 'true' } });
   await guarded.produce('mine', ['a']);

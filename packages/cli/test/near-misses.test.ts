@@ -3,6 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { nearestOption } from '../src/input/suggest.ts';
+import { groups, namesOf } from '../src/manifest.ts';
 import { suggestCommand } from '../src/near-misses.ts';
 import { parseCommandLine } from '../src/parser.ts';
 
@@ -26,7 +28,6 @@ test('suggestions handle plurals, swapped arguments and the verbs of kubectl, do
     ['create topic orders -p 3', 'topic create orders -p 3'],
     ['topic new orders', 'topic create orders'],
     ['rm topic orders --yes', 'topic delete orders --yes'],
-    ['remove orders', 'topic delete orders'],
     ['describe group billing', 'group describe billing'],
     ['nodes', 'broker list'],
     ['broker status', 'broker list'],
@@ -44,6 +45,26 @@ test('suggestions correct typos', () =>
     ['cosume orders', 'consume orders'],
     ['verison', 'version'],
   ]));
+
+test('a typo is never corrected to a destructive command', async () => {
+  const destructive = /^(delete|remove|drop|purge|trim|abort|recopy)$/;
+  for (const { name: noun, commands } of groups) {
+    for (const [verb = ''] of commands.map(namesOf).filter(([name = '']) => destructive.test(name))) {
+      for (const typed of [`${noun} un${verb} 1`, `${noun} ${verb}x 1 2`, `${noun}x ${verb} 1`, `un${verb} ${noun} 1`])
+        assert.ok(!(await suggestCommand(typed.split(' ')))?.includes(verb), typed);
+    }
+  }
+  assert.equal(await suggestCommand(['dev', 'dwn', '--clean']), undefined);
+  assert.equal(await suggestCommand(['dev', 'dwn']), 'dev down');
+  assert.equal(nearestOption('undelete', ['delete', 'describe']), undefined);
+  assert.equal(nearestOption('descibe', ['delete', 'describe']), 'describe');
+});
+
+test("a synonym of a destructive command, or its verb alone, leads to the command's help", async () => {
+  assert.equal(await suggestCommand(['topic', 'purge', 'orders']), 'topic trim --help');
+  assert.equal(await suggestCommand(['revoke', 'alice']), 'topic delete --help');
+  assert.equal(await suggestCommand(['remove', 'orders']), 'topic delete --help');
+});
 
 test('Kafka tool invocations are translated, keeping the supported options', () =>
   expectSuggestions([
@@ -73,7 +94,6 @@ test('unrelated input gets no suggestion, and secrets are masked in suggestions'
 
 test('an unknown verb is never taken for a name, and an unknown noun is not a far-fetched typo', async () => {
   await expectSuggestions([
-    ['topic purge orders', 'topic trim orders'],
     ['topic add-partitions orders', 'topic alter orders'],
     ['group reset billing', 'group reset-offsets billing'],
     ['group lag billing', 'group describe billing'],

@@ -94,7 +94,7 @@ test('--add-scram users exist from the first start and are not recreated on rest
   context.after(() => cluster.stop());
   const list = async () => (await jackdaw(['user', 'list', '-o', 'name', '-b', cluster.bootstrapServers])).stdout;
   assert.equal(await list(), 'bob\nroot\n');
-  await jackdaw(['user', 'delete', 'bob', '-b', cluster.bootstrapServers]);
+  await jackdaw(['user', 'delete', 'bob', '-y', '-b', cluster.bootstrapServers]);
   await cluster.broker(1).stop();
   await cluster.broker(1).start();
   assert.equal(await list(), 'root\n');

@@ -1,7 +1,7 @@
-/** Shows what a config change deletes. On a terminal the user must confirm that, and a script gets only the warning. */
+/** Shows which records a config change deletes, and asks for confirmation if there are any. */
 import { previewConfigChange, type Cluster, type ConfigChange, type ConfigResource } from '@jackdaw/client';
 import type { Context } from '../command.ts';
-import { confirm, describeTarget, hasTerminal } from './confirm.ts';
+import { confirm, describeTarget } from './confirm.ts';
 
 export async function confirmConfigChange(
   context: Context,
@@ -12,7 +12,7 @@ export async function confirmConfigChange(
 ): Promise<void> {
   const { deletesRecords, warnings } = await previewConfigChange(cluster, resource, changes);
   for (const warning of warnings) context.out.warn(warning);
-  if (!deletesRecords || !mayAsk || context.globals.yes || !hasTerminal(context)) return;
+  if (!deletesRecords || !mayAsk || context.globals.yes) return;
   const warning = `This change can delete records at ${describeTarget(context, cluster)}`;
-  await confirm(context, { warning, answer: resource.type === 'topic' ? resource.name : 'yes', withoutTerminal: 'goOn' });
+  await confirm(context, { warning, answer: resource.type === 'topic' ? resource.name : 'yes' });
 }

@@ -1,8 +1,8 @@
 /**
  * Asks for confirmation before an irreversible operation.
  *
- * On a terminal, the user must type the resource's name or "yes". Without a terminal the command never waits: it fails, or
- * proceeds if existing scripts rely on that. `--yes` confirms in advance.
+ * On a terminal, the user must type the resource's name or "yes". Without a terminal the command fails. `--yes` confirms in
+ * advance.
  */
 import { createInterface } from 'node:readline/promises';
 import type { Cluster } from '@jackdaw/client';
@@ -20,17 +20,15 @@ export interface Question {
   readonly warning: string;
   /** The text that the user must type to confirm. */
   readonly answer: string;
-  readonly withoutTerminal: 'refuse' | 'goOn';
 }
 
 /** Resolves if the operation is confirmed, and throws otherwise. */
-export async function confirm(context: Context, { warning, answer, withoutTerminal }: Question): Promise<void> {
-  const canAsk = hasTerminal(context);
-  if (!context.globals.yes && !canAsk && withoutTerminal === 'refuse') {
+export async function confirm(context: Context, { warning, answer }: Question): Promise<void> {
+  if (!context.globals.yes && !hasTerminal(context)) {
     throw new UsageError(`${warning}; this requires confirmation, but there is no terminal`, 'add --yes to confirm');
   }
   const lines = warning.split('\n').map(printable);
-  if (context.globals.yes || !canAsk) return lines.forEach((line) => context.out.note(line));
+  if (context.globals.yes) return lines.forEach((line) => context.out.note(line));
   if ((await ask(context, `${lines.join('\n')}.\nType "${printable(answer)}" to confirm: `)) !== answer)
     throw new CommandError('CANCELLED', 'the confirmation did not match; nothing was changed');
 }

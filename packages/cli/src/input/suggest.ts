@@ -6,8 +6,26 @@
 import { lettersOf, nearestWithin } from '@jackdaw/base';
 import { UsageError } from '../failure.ts';
 
+/** The options of our commands and of Kafka's scripts that make a command delete something. */
+export const destructiveOptions: ReadonlySet<string> = new Set([
+  'clean',
+  'delete',
+  'delete-config',
+  'delete-offsets',
+  'discard',
+  'permanent',
+  'remove',
+  'unclean',
+]);
+
 export function nearestName(typed: string, names: Iterable<string>, maxDistance = Infinity): string | undefined {
   return nearestWithin(typed, names, Math.min(maxDistance, Math.max(1, Math.floor(typed.length / 2 - 0.5)))) ?? undefined;
+}
+
+/** Never suggests a destructive option: a user who types `--undelete` does not mean `--delete`. */
+export function nearestOption(typed: string, names: Iterable<string>): string | undefined {
+  const nearest = nearestName(typed, names);
+  return nearest !== undefined && destructiveOptions.has(nearest) ? undefined : nearest;
 }
 
 /**

@@ -82,7 +82,7 @@ export async function confirmLoss({ context, cluster, mirror, named }: Promotion
   const warning = [...losses.map(({ message }) => escapeControls(message)), 'whatever has not been copied will be lost'].join(
     '\n',
   );
-  await confirm(context, { warning, answer: 'yes', withoutTerminal: 'refuse' });
+  await confirm(context, { warning, answer: 'yes' });
 }
 
 /** Throws if the promoted topics differ from the source, which happens if a client used the source at the last moment. */

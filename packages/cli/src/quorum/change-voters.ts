@@ -35,7 +35,7 @@ export async function confirmRemoval(context: Context, cluster: Cluster, nodeId:
   const risk = quorumRisk(left, left.length + observers.length + 1);
   if (risk === null || left.length === voters.length) return;
   const warning = `without node ${nodeId}, ${risk}; add another voter with \`jackdaw quorum add ID\``;
-  await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
+  await confirm(context, { warning, answer: 'yes' });
 }
 
 /** Removes a voter and returns the remaining voter ids. */

@@ -4,7 +4,7 @@
  */
 import { pushAll } from '@jackdaw/base';
 import { UsageError } from '../failure.ts';
-import { nearestName } from '../input/suggest.ts';
+import { nearestOption } from '../input/suggest.ts';
 
 export type ScriptOption =
   | {
@@ -86,7 +86,7 @@ export class ScriptArgs {
 function findOption(given: string, options: ScriptOptions): readonly [string, ScriptOption] {
   const found = Object.entries(options).find(([name, { aliases }]) => name === given || aliases?.includes(given));
   if (found !== undefined) return found;
-  const nearest = nearestName(given, Object.keys(options));
+  const nearest = nearestOption(given, Object.keys(options));
   throw new UsageError(
     `${given} is not a recognized option`,
     nearest === undefined ? 'see --help' : `did you mean --${nearest}?`,

@@ -27,7 +27,7 @@ async function start(context: TestContext): Promise<Dev> {
     return `${code} ${stdout}${stderr}`;
   };
   context.after(async () => {
-    await run('dev down --clean');
+    await run('dev down --clean -y');
     rmSync(directory, { recursive: true, force: true });
   });
   const [port, grpcPort, adminPort] = await freePorts(3);
@@ -75,12 +75,12 @@ test('dev down --clean removes keys and passwords, and reports files that it did
   const { directory, run } = await start(context);
   const own = join(directory, 'security', 'own.txt');
   writeFileSync(own, 'mine');
-  assert.match(await run('dev down --clean'), /kept unrelated files in .*security/);
+  assert.match(await run('dev down --clean -y'), /kept unrelated files in .*security/);
   assert.deepEqual(readdirSync(join(directory, 'security')), ['own.txt']);
   const [port, grpcPort, adminPort] = await freePorts(3);
   assert.match(await run(`dev up --secure -d -n 1 --port ${port} --grpc-port ${grpcPort} --admin-port ${adminPort}`), /^0 /);
   rmSync(own);
-  assert.match(await run('dev down --clean'), /data removed/);
+  assert.match(await run('dev down --clean -y'), /data removed/);
   assert.equal(existsSync(join(directory, 'security')), false);
 });
 

@@ -94,7 +94,7 @@ test('a copy of a running cluster starts on its own data once the original stops
   const restarted = await dev('up', original, '--detach');
   assert.equal(restarted.code, 0, restarted.stderr);
   assert.equal((await deleting).code, 0);
-  assert.equal((await dev('down', copy, '--clean')).code, 0);
+  assert.equal((await dev('down', copy, '--clean', '-y')).code, 0);
   assert.equal(existsSync(join(copy, 'broker-1')), false);
   assert.equal((await jackdaw(['topic', 'list', '-o', 'name', ...at])).stdout, 'orders\n');
 });

@@ -50,6 +50,6 @@ test('the default cluster takes precedence, and --clean requires --data-dir for 
   assert.ok(existsSync(join(ofStart, 'dev.json')));
   makeCluster(usual, 'usual');
   assert.match((await dev('status', '-o', 'json')).stdout, /"clusterId": "usual"/);
-  assert.equal((await dev('down', '--clean')).code, 0);
+  assert.equal((await dev('down', '--clean', '-y')).code, 0);
   assert.deepEqual([existsSync(join(usual, 'dev.json')), existsSync(join(ofStart, 'dev.json'))], [false, true]);
 });

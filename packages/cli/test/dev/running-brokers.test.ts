@@ -64,7 +64,7 @@ test("without /proc, another cluster's broker that has reused the pid is left al
 test('if ps fails, dev down --clean fails too and keeps the data', needsPs, async (context) => {
   const { directory, state } = createCluster();
   startBroker(context, directory, state);
-  assert.match((await devWithoutProc(directory, ['down', '--clean'], { PATH: directory })).stderr, /PS_FAILED/);
+  assert.match((await devWithoutProc(directory, ['down', '--clean', '-y'], { PATH: directory })).stderr, /PS_FAILED/);
   assert.ok(existsSync(expectBroker(state, 1).dataDir));
 });
 
@@ -72,7 +72,7 @@ test('dev down --clean keeps the data of a running broker that the state file do
   const { directory, state } = createCluster();
   const { dataDir } = expectBroker(state, 1);
   const lock = lockDirectory(new NodeFs(), dataDir, { processes: systemProcesses(), token: 'broker' });
-  const clean = () => jackdaw(['dev', 'down', '--clean', '--data-dir', directory]);
+  const clean = () => jackdaw(['dev', 'down', '--clean', '-y', '--data-dir', directory]);
   assert.match((await clean()).stderr, new RegExp(`ALREADY_RUNNING: broker 1 is still running.* process ${process.pid}`));
   assert.deepEqual([existsSync(dataDir), existsSync(join(directory, 'dev.json'))], [true, true]);
   lock.release();

@@ -23,7 +23,7 @@ function surroundings(typed: PassThrough, given: Surroundings): { context: Conte
   return { context: context as unknown as Context, notes };
 }
 
-const question = { warning: 'topic "t" holds 3 records', answer: 't', withoutTerminal: 'refuse' } as const;
+const question = { warning: 'topic "t" holds 3 records', answer: 't' };
 
 test('on a terminal only the expected text confirms; other text, end of input and Ctrl-C cancel', async () => {
   const responded = async (text: string): Promise<void> => {
@@ -39,15 +39,13 @@ test('on a terminal only the expected text confirms; other text, end of input an
   await assert.rejects(confirm(interrupted.context, question), /nothing was changed/);
 });
 
-test('without a terminal, confirm fails or warns and proceeds; --yes always proceeds', async () => {
+test('without a terminal, confirm fails unless --yes is given', async () => {
   const script = surroundings(new PassThrough(), { isTerminal: false });
   await assert.rejects(
     confirm(script.context, question),
     (error) => error instanceof UsageError && /--yes/.test(error.hint ?? ''),
   );
-  await confirm(script.context, { ...question, withoutTerminal: 'goOn' });
-  assert.deepEqual(script.notes, [question.warning]);
-  const certain = surroundings(new PassThrough(), { isTerminal: true, yes: true });
+  const certain = surroundings(new PassThrough(), { isTerminal: false, yes: true });
   await confirm(certain.context, question);
   assert.deepEqual(certain.notes, [question.warning]);
 });

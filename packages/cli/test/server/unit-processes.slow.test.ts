@@ -64,7 +64,7 @@ test('a single broker grows to three, and shrinks again only after a drain', nee
   const shrunk = start();
   await shrunk.whenServing();
   assert.match(shrunk.output.stderr, /broker 3 no longer runs on this machine; .*broker remove 3/);
-  await run(bootstrap, 'broker remove 3');
+  await run(bootstrap, 'broker remove 3 -y');
   assert.equal(await run(bootstrap, 'consume old --from-beginning -n 1'), 'kept\n');
 });
 

@@ -43,7 +43,7 @@ export const command = defineCommand({
     const found = await findAcls();
     if (found.length > 0) {
       const warning = `${found.length} ACL(s) at ${describeTarget(context, cluster)} will be deleted`;
-      await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
+      await confirm(context, { warning, answer: 'yes' });
       const confirmed = new Set(found.map((acl) => JSON.stringify(acl)));
       const wasAsked = !context.globals.yes && context.stdin.isTTY;
       if (wasAsked && (await findAcls()).some((acl) => !confirmed.has(JSON.stringify(acl))))

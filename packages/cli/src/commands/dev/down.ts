@@ -61,12 +61,12 @@ function expectNamed(found: string, usual: string): string {
   throw new CommandError('NO_CLUSTER', `there is no development cluster in ${usual}, but there is one in ${found}`, { hint });
 }
 
-/** Asks for confirmation only on a terminal, so that existing scripts keep working. */
+/** Asks for confirmation unless the cluster has only internal topics. */
 async function confirmRemoval(context: Context, directory: string, { brokers }: DevState): Promise<void> {
   const { topics, text } = contentsOf(brokers);
   const warning = `the data of ${brokers.length} broker(s) in ${directory} will be permanently deleted: ${text}`;
   if (topics.length === 0) return context.out.note(warning);
-  await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
+  await confirm(context, { warning, answer: 'yes' });
 }
 
 interface Contents {

@@ -33,11 +33,11 @@ export const command = defineCommand({
   },
 });
 
-/** Asks for confirmation only on a terminal, so that scripts can delete groups without a prompt, as with Kafka's tool. */
+/** Asks for confirmation unless the group is known to have no offsets. */
 async function confirmGroup(context: Context, cluster: Cluster, name: string): Promise<void> {
-  const committed = await fetchGroupPositions(cluster.probing(), name).catch(() => []);
-  if (committed.length === 0) return;
-  const amount = `committed offsets for ${committed.length} partition(s)`;
+  const committed = await fetchGroupPositions(cluster.probing(), name).catch(() => null);
+  if (committed?.length === 0) return;
+  const amount = `committed offsets for ${committed?.length ?? 'an unknown number of'} partition(s)`;
   const warning = `group "${name}" at ${describeTarget(context, cluster)} has ${amount}, which will be permanently deleted`;
-  await confirm(context, { warning, answer: name, withoutTerminal: 'goOn' });
+  await confirm(context, { warning, answer: name });
 }

@@ -40,7 +40,7 @@ export const command = defineCommand({
       `this deletes ${abridged(topics)} from ${describeTarget(context, cluster)} to copy from the start; ` +
       'records that the source no longer has are lost, and so are the offsets that groups have committed here';
     await warnBeforeDeletion(context.out, cluster, topics, { mentionsUsers: false });
-    await confirm(context, { warning, answer: 'yes', withoutTerminal: 'refuse' });
+    await confirm(context, { warning, answer: 'yes' });
     const oldIds = new Set((await cluster.fetchMetadata(topics)).topics.map(({ topicId }) => topicId));
     // Check again that the topics are read-only copies, because a promotion may have completed while the prompt was open.
     expectCopies(await mirrorStatus(cluster, name, topics), topics);

@@ -48,7 +48,6 @@ async function electUncleanly(context: Context, selected: readonly TopicPartitio
       `An unclean election of ${named} on ${describeTarget(context, cluster)} ` +
       'permanently loses the records that the new leaders lack. Starting the brokers that are down would keep them',
     answer: 'yes',
-    withoutTerminal: 'refuse',
   });
   return electLeaders(cluster, 'unclean', offline);
 }

@@ -20,7 +20,7 @@ export const command = defineCommand({
     const loss = `its group and the topics ${topics.join(', ')} will be permanently deleted`;
     const warning = `queue "${name}" at ${describeTarget(context, cluster)} ${contents}; ${loss}`;
     await warnBeforeDeletion(context.out, cluster, topics, { queue: name, mentionsUsers: false });
-    await confirm(context, { warning, answer: name, withoutTerminal: 'refuse' });
+    await confirm(context, { warning, answer: name });
     await expectSameTopics();
     await deleteQueue(cluster, name);
     return await printOutcomes(context.out, [{ name, error: undefined }], { done: 'deleted' });

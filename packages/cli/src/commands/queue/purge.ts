@@ -21,7 +21,7 @@ export const command = defineCommand({
     const expectSameTopics = await pinTopics(context, cluster, [name]);
     const counts = describeCounts(await describeQueue(cluster, name, await describeQueueSupport(cluster)), scope);
     const warning = `queue "${name}" at ${describeTarget(context, cluster)} has ${counts}, which will be removed`;
-    await confirm(context, { warning, answer: name, withoutTerminal: 'refuse' });
+    await confirm(context, { warning, answer: name });
     await expectSameTopics();
     const removed = await jobs.purge(scope);
     await context.out.sheet({

@@ -6,7 +6,7 @@ import { discardDeadLetters, otherGroupsOf, redrive, withSender } from '@jackdaw
 import type { Cluster, DeadLetterRange, DeadLetterTopic, RedriveReport } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { exitCodes, UsageError, type ExitCode } from '../../failure.ts';
-import { confirm, describeTarget } from '../../input/confirm.ts';
+import { confirm, describeTarget, hasTerminal } from '../../input/confirm.ts';
 import { pinTopics } from '../../input/pin-topics.ts';
 import { flag, text } from '../../input/options.ts';
 import { shellQuote } from '../../invocation.ts';
@@ -47,7 +47,9 @@ export const command = defineCommand({
     const targets = plan.targets.map((target) => target.topic);
     const warning = `${plan.sent} dead letter(s) will be sent to ${targets.join(', ')} at ${describeTarget(context, cluster)}`;
     const expectSameTopics = await pinTopics(context, cluster, [deadLetterTopic, ...targets]);
-    await confirm(context, { warning, answer: name, withoutTerminal: 'goOn' });
+    // A redrive destroys nothing, so a script needs no `--yes`. The prompt lets a user review the destinations.
+    if (hasTerminal(context)) await confirm(context, { warning, answer: name });
+    else out.note(warning);
     await expectSameTopics();
     // Read the dead-letter topic's state again, because another redrive may have run while the prompt was open.
     const current = await openDeadLetters(cluster, deadLetterTopic);
@@ -76,7 +78,7 @@ async function discardSelection(
     const target = describeTarget(context, cluster);
     const warning = `${discarded} dead letter(s) of "${topic.name}" at ${target} will never be redriven`;
     const expectSameTopics = await pinTopics(context, cluster, [topic.name]);
-    await confirm(context, { warning, answer: name, withoutTerminal: 'refuse' });
+    await confirm(context, { warning, answer: name });
     await expectSameTopics();
     await withSender(cluster, (send) => discardDeadLetters(topic, selection, send));
   }

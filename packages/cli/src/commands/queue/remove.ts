@@ -15,7 +15,7 @@ export const command = defineCommand({
     if (job.state === 'running' || job.state === 'finished') throw unchangedError('remove', job);
     const warning = `job "${id}" (${job.state}) of queue "${name}" at ${describeTarget(context, cluster)} will be removed`;
     const expectSameTopics = await pinTopics(context, cluster, [job.record.topic]);
-    await confirm(context, { warning, answer: name, withoutTerminal: 'refuse' });
+    await confirm(context, { warning, answer: name });
     await expectSameTopics();
     if (!(await jobs.alterAt('remove', job.record))) throw unchangedError('remove', job);
     return await printOutcomes(context.out, [{ name: id, error: undefined }], { done: 'removed' });

@@ -26,7 +26,7 @@ export const command = defineCommand({
     if (shortened.length > 0 && !isDryRun) {
       const topics = shortened.map((change) => change.name).join(', ');
       const warning = `the shorter retention will delete older records of ${topics} at ${describeTarget(context, cluster)}`;
-      await confirm(context, { warning, answer: name, withoutTerminal: 'goOn' });
+      await confirm(context, { warning, answer: name });
     }
     await context.out.listing({
       rows: isDryRun ? plan : await updateQueue(cluster, name, options),

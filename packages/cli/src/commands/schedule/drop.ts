@@ -17,7 +17,7 @@ export const command = defineCommand({
     await expectTopic(cluster, topic);
     const warning = `${records.length} record(s) of "${topic}" at ${describeTarget(context, cluster)} will never be delivered`;
     const expectSameTopics = await pinTopics(context, cluster, [topic]);
-    await confirm(context, { warning, answer: topic, withoutTerminal: 'refuse' });
+    await confirm(context, { warning, answer: topic });
     await expectSameTopics();
     const outcomes = await alterScheduledRecords(cluster, { action: 'drop', topic, records });
     return printOutcomes(context.out, outcomes, { done: 'dropped' });

@@ -17,13 +17,11 @@ export const command = defineCommand({
       .option('schema-registry', registryOption),
   run: async ({ subject, version, permanent, 'schema-registry': url }, context) => {
     const registry = await registryOf(context, url);
-    if (permanent) {
-      const what = version === undefined ? `all versions of ${subject}` : `version ${version} of ${subject}`;
-      const warning =
-        `${what} at ${registry.url} will be permanently deleted, and records that use these schema ids can no longer be ` +
-        'decoded';
-      await confirm(context, { warning, answer: subject, withoutTerminal: 'refuse' });
-    }
+    const what = `${version === undefined ? 'all versions' : `version ${version}`} of ${subject} at ${registry.url}`;
+    const warning = permanent
+      ? `${what} will be permanently deleted, and records that use these schema ids can no longer be decoded`
+      : `${what} will be deleted; existing records can still be decoded`;
+    await confirm(context, { warning, answer: subject });
     const path = version === undefined ? pathOf(subject) : `${pathOf(subject)}/versions/${encodeURIComponent(version)}`;
     const deleted = await registry.request<number | number[]>(`${path}${permanent ? '?permanent=true' : ''}`, {
       method: 'DELETE',

@@ -33,7 +33,7 @@ export const command = defineCommand({
         if (obstacle !== null) out.warn(`the recovery would be rejected: ${obstacle.message}; ${obstacle.remedy}`);
         if (args['dry-run']) return false;
         const warning = `node ${plan.nodeId} will become the only voter of cluster ${plan.clusterId}, which cannot be undone`;
-        await confirm(context, { warning, answer: 'recover', withoutTerminal: 'refuse' });
+        await confirm(context, { warning, answer: 'recover' });
         return true;
       });
       if (args['dry-run']) out.note('nothing was changed');

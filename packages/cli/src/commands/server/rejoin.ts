@@ -14,7 +14,7 @@ export const command = defineCommand({
       const rejoinQuorum = await fromBroker('rejoinQuorum');
       const plan = await rejoinQuorum(config, platform, ({ nodeId, clusterId }) => {
         const warning = `node ${nodeId} of cluster ${clusterId} will give up its metadata and its vote, and keep its partitions`;
-        return confirm(context, { warning, answer: 'rejoin', withoutTerminal: 'refuse' });
+        return confirm(context, { warning, answer: 'rejoin' });
       });
       await context.out.sheet({
         data: plan,

@@ -1,6 +1,6 @@
 /**
  * `jackdaw topic delete`: deletes topics. If a topic contains records, the user must confirm by typing its name. A topic's
- * current users and its dependents only cause a warning, because scripts do not expect a prompt for them.
+ * current users and its dependents only cause a warning.
  */
 import { deleteTopics, describeConfigs, describeTopics, listOffsets, type Cluster, type DescribedTopic } from '@jackdaw/client';
 import { internalTopics } from '@jackdaw/protocol';
@@ -64,7 +64,7 @@ async function confirmTopic(context: Context, cluster: Cluster, described: Descr
   const amount = `about ${records} record(s)${unknown}${isDelayed ? ', plus any that its delivery delay still hides' : ''}`;
   const target = describeTarget(context, cluster);
   const warning = `topic "${described.name}" at ${target} holds ${amount}, which will be permanently deleted`;
-  await confirm(context, { warning, answer: described.name, withoutTerminal: 'refuse' });
+  await confirm(context, { warning, answer: described.name });
 }
 
 /**

@@ -45,7 +45,7 @@ export const command = defineCommand({
       const age = isTime ? `, from${before},` : '';
       const warning = `about ${count} record(s) of topic "${topic}" at ${target}${age} will be permanently deleted`;
       const expectSameTopics = await pinTopics(context, cluster, [topic]);
-      await confirm(context, { warning, answer: topic, withoutTerminal: 'refuse' });
+      await confirm(context, { warning, answer: topic });
       await expectSameTopics();
     }
     const rows: (Trim & { readonly name: string; readonly error: KafkaError | undefined })[] = [];

@@ -47,7 +47,7 @@ async function abortOf(context: Context, cluster: Cluster, id: string): Promise<
   const { state, timeoutMs } = await describeTransaction(cluster, id);
   const fencing = `the producer of "${id}" at ${describeTarget(context, cluster)} will be fenced, and must be restarted`;
   const warning = `${fencing}; the records of any open transaction are discarded, so read_committed consumers never see them`;
-  await confirm(context, { warning, answer: id, withoutTerminal: 'goOn' });
+  await confirm(context, { warning, answer: id });
   await fenceProducer(cluster, id, timeoutMs);
   context.out.note(
     state === 'Ongoing' ? `aborted the transaction of ${id}` : `${id} had no open transaction; its producer is fenced`,
@@ -62,6 +62,9 @@ async function abortAt(context: Context, cluster: Cluster, { topic, partition, s
       hint: 'other open transactions are managed by a coordinator: see `jackdaw transaction list --state Ongoing`',
     });
   }
+  const transaction = `the transaction at offset ${startOffset} of ${topic}-${partition} at ${describeTarget(context, cluster)}`;
+  const warning = `the records of ${transaction} will be discarded, so read_committed consumers never see them`;
+  await confirm(context, { warning, answer: topic });
   await abortHangingTransaction(cluster, found);
   context.out.note(`aborted the transaction at offset ${startOffset} of ${topic}-${partition}`);
 }

@@ -7,6 +7,7 @@ import { principalArg } from '../../access/first-steps.ts';
 import { expectUser } from '../../access/user-options.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { MissingName } from '../../failure.ts';
+import { confirm, describeTarget } from '../../input/confirm.ts';
 import { printOutcomes } from '../../outcomes.ts';
 
 export const command = defineCommand({
@@ -17,6 +18,8 @@ export const command = defineCommand({
     if (names.length === 0) throw new MissingName('user');
     const cluster = await context.connect();
     const users = await Promise.all(names.map((name) => expectUser(cluster, name)));
+    const warning = `the credentials of ${names.join(', ')} at ${describeTarget(context, cluster)} will be permanently deleted`;
+    await confirm(context, { warning, answer: 'yes' });
     const outcomes = [];
     for (const user of users) outcomes.push(await deleteUser(cluster, user));
     const code = await printOutcomes(context.out, outcomes, {
