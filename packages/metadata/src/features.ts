@@ -76,6 +76,11 @@ export function supportsAnyNegativeRetention(image: Pick<ImageContents, 'feature
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/** Whether a topic may set `jackdaw.acks1.mode`. A controller of 0.8.0 would reject every later change to that topic's configs. */
+export function supportsAcksOneMode(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

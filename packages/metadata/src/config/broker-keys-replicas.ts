@@ -1,9 +1,14 @@
 /**
- * Broker configs for replication throttling, for fetching from followers and for sidelining sick brokers.
+ * Broker configs for acknowledgements, for replication throttling, for fetching from followers and for sidelining sick brokers.
  */
 
 import { readKeyTable } from './key-table.ts';
 import { workaroundNames } from './workaround-names.ts';
+
+const acknowledgements = `
+jackdaw.acks1.mode string all {all,leader} cluster high
+  Default for the topic config jackdaw.acks1.mode. all treats writes with acks=1 like acks=all, and leader is Kafka's behavior.
+` as const;
 
 /** In Kafka, these configs can only be set dynamically. */
 const throttles = `
@@ -45,6 +50,7 @@ jackdaw.health.slow.request.ms int 150 >=1 cluster medium
 `;
 
 export const replicaBrokerKeys = [
+  ...readKeyTable(acknowledgements, { status: 'honoured' }),
   ...readKeyTable(throttles, { status: 'honoured', isDynamicOnly: true }),
   ...readKeyTable(reading, { status: 'honoured' }),
   ...readKeyTable(sidelining, { status: 'honoured' }),

@@ -5,6 +5,7 @@
 
 import { assert, expectDefined } from '@jackdaw/base';
 import type { MirrorTopic } from '../mirrors/mirror-image.ts';
+import { acksOneModeKey } from './acks-keys.ts';
 import type { ConfigKey, ConfigTable, ConfigValue } from './config-key.ts';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 import { inheritedText, retainingValueFor } from './inherited-values.ts';
@@ -24,6 +25,8 @@ export type CompressionTypeName = 'producer' | 'uncompressed' | 'gzip' | 'snappy
 export const largestBatchBytes = 127 * 1024 * 1024;
 
 export interface TopicConfig {
+  /** Whether a write with acks=1 is treated like acks=all, or acknowledged by the leader alone. */
+  readonly acksOneMode: 'all' | 'leader';
   readonly isDeleting: boolean;
   readonly isCompacting: boolean;
   readonly isAuditTrail: boolean;
@@ -100,6 +103,7 @@ export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView, mir
   const policies = value('cleanup.policy');
   const hasPolicy = (policy: string): boolean => Array.isArray(policies) && policies.includes(policy);
   return {
+    acksOneMode: value(acksOneModeKey) === 'leader' ? 'leader' : 'all',
     isDeleting: hasPolicy('delete'),
     isCompacting: hasPolicy('compact'),
     isAuditTrail: value(auditTrailKey) === true,

@@ -5,6 +5,7 @@
  */
 
 import type { ValidationError } from '@jackdaw/base';
+import { acksKeys } from './acks-keys.ts';
 import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
 import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
 import { mirroredTopicKeys } from './mirror-keys.ts';
@@ -216,6 +217,7 @@ export const topicConfigKeys: ConfigTable = tableOf(
   readKeyTable(tiered, { status: 'honoured', synonyms }),
   readKeyTable(schemas, { status: 'honoured', synonyms, rules, isDynamicOnly: true }),
   readKeyTable(accepted, { status: 'accepted', synonyms, rules }),
+  acksKeys,
   deliveryKeys,
   protectionKeys,
   auditKeys,

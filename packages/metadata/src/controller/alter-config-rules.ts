@@ -5,6 +5,7 @@
  */
 
 import { dedupWindowKey, queueRevisionKey } from '@jackdaw/protocol';
+import { acksOneModeKey } from '../config/acks-keys.ts';
 import { brokerConfigKeys } from '../config/broker-keys.ts';
 import { parseClientMetricsConfig } from '../config/client-metrics.ts';
 import type { ConfigKey } from '../config/config-key.ts';
@@ -24,6 +25,7 @@ import {
   validateTopicConfigs,
 } from '../config/validate.ts';
 import { validateBrokerConfigChange } from '../config/validate-broker.ts';
+import { supportsAcksOneMode } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
 import { describedOverrides } from '../mirrors/mirror-configs.ts';
@@ -85,6 +87,10 @@ function withoutIgnoredOverrides(change: ConfigChangeSet): ConfigChangeSet {
 }
 
 export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {
+  if (overrides.has(acksOneModeKey) && !supportsAcksOneMode(image)) {
+    const remedy = "Finish the upgrade with `jackdaw cluster features upgrade`, or set it in the brokers' config files.";
+    return apiError('INVALID_CONFIG', `${acksOneModeKey} can be set on a topic only from jackdaw.version 8. ${remedy}`);
+  }
   const message = validateTopicConfigs(overrides);
   return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
 }

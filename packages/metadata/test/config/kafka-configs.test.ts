@@ -46,6 +46,7 @@ const own = new Set([
   'broker.disconnect.fencing.ms',
   'cluster.id',
   'group.share.max.release.backoff.ms',
+  'jackdaw.acks1.mode',
   'jackdaw.audit.log.enable',
   'jackdaw.audit.retention.ms',
   'jackdaw.audit.topic.enable',
