@@ -167,6 +167,8 @@ export { brokersAwaitingRestore, isNeverRestored } from './restore-traces.ts';
 export { backupCapability, hasBackupCapability } from './features.ts';
 export { isTierEnabled } from './config/validate-tier.ts';
 export { isAuditTopic } from './audit-topic.ts';
+export { deadLetterEnableKey, isBrokerTopic, isDefaultDeadLetterTopic } from './broker-topics.ts';
+export { protectedKey } from './config/protection-keys.ts';
 export { auditTrailKey } from './config/audit-keys.ts';
 export { configKeyFor } from './controller/alter-config-rules.ts';
 export { restoreIncompleteKey } from './config/restore-keys.ts';

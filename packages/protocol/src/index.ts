@@ -55,7 +55,7 @@ export { isUuid, metadataTopicUuid, uuidBytes, uuidFromBytes, uuidOf, uuidToByte
 export * from './messages/exports.ts';
 export * from './records/exports.ts';
 export { toErrorCode } from './error-codes.ts';
-export { auditTopic, internalTopics, isInternalTopic } from './internal-topics.ts';
+export { auditTopic, defaultDeadLetterTopic, internalTopics, isInternalTopic } from './internal-topics.ts';
 export {
   deadLetterTopicKey,
   promotedFromKey,

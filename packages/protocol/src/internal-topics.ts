@@ -12,6 +12,9 @@ export const internalTopics = {
 /** A user's topic may have this name too, so `isInternalTopic` does not include it. */
 export const auditTopic = '__jackdaw_audit';
 
+/** Receives the dead letters of share groups that have not named a topic. `isInternalTopic` does not include it either. */
+export const defaultDeadLetterTopic = '__jackdaw_dead_letters';
+
 const internalTopicNames: ReadonlySet<string> = new Set([
   internalTopics.consumerOffsets,
   internalTopics.transactionState,

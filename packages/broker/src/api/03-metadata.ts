@@ -6,7 +6,7 @@
  * reported controller is the quorum leader if that is a live broker. Any broker accepts admin requests and forwards them.
  */
 import {
-  isAuditTopic,
+  isBrokerTopic,
   invalidTopicName,
   isInternalTopic,
   type MetadataImage,
@@ -172,7 +172,7 @@ function topicResponse(image: MetadataImage, topic: TopicImage, context: Request
     errorCode: ErrorCode.NONE,
     name: topic.name,
     topicId: topic.id,
-    isInternal: isInternalTopic(topic.name) || isAuditTopic(image, topic.name),
+    isInternal: isBrokerTopic(image, topic.name),
     partitions: [...topic.partitions].map(([index, registration]) => partitionResponse(image, { index, registration, context })),
     topicAuthorizedOperations: operations,
   };

@@ -5,8 +5,16 @@
  * As in Kafka, a topic that does not appear within the client's timeout gets REQUEST_TIMED_OUT, although it is still created.
  * v5+ returns the partition count, replication factor and configs, and v7 the topic id.
  */
-import { creationInParts, type MetadataImage } from '@jackdaw/metadata';
-import { apis, type CreateTopicsRequest, type CreateTopicsResponse, ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
+import { apiError, creationInParts, type MetadataImage } from '@jackdaw/metadata';
+import {
+  apis,
+  type CreateTopicsRequest,
+  type CreateTopicsResponse,
+  defaultDeadLetterTopic,
+  ErrorCode,
+  errorName,
+  zeroUuid,
+} from '@jackdaw/protocol';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
 import { naming } from './dispatch/access-rules.ts';
@@ -19,6 +27,11 @@ import { alterClusterConfigs, checkMirroredTopicKeys } from '../features/mirror/
 import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './shared/mutation-quota.ts';
 
 type CreatedTopic = CreateTopicsResponse['topics'][number];
+
+const reservedNameError = apiError(
+  'INVALID_REQUEST',
+  `The brokers create ${defaultDeadLetterTopic} when a share group first needs it.`,
+);
 
 const describeConfigs = to('DESCRIBE_CONFIGS', 'TOPIC');
 
@@ -80,6 +93,7 @@ function authorizeConfigs(
   const denied: CreatedTopic[] = [];
   for (const topic of topics) {
     const error =
+      (topic.name === defaultDeadLetterTopic ? reservedNameError : null) ??
       checkConfigCount(topic.configs) ??
       checkMirroredTopicKeys(
         topic.configs.map(({ name }) => name),

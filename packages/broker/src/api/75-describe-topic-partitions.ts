@@ -6,7 +6,7 @@
  */
 import { Slices } from '@jackdaw/base';
 import {
-  isAuditTopic,
+  isBrokerTopic,
   invalidTopicName,
   isInternalTopic,
   partitionStatus,
@@ -138,7 +138,7 @@ function describeTopic(
     errorCode: ErrorCode.NONE,
     name: topic.name,
     topicId: topic.id,
-    isInternal: isInternalTopic(topic.name) || isAuditTopic(image, topic.name),
+    isInternal: isBrokerTopic(image, topic.name),
     partitions,
     topicAuthorizedOperations: topicOperations(access, topic.name),
   };

@@ -4,7 +4,8 @@
  */
 import { limitTable, rethrowIfAssertion } from '@jackdaw/base';
 import { nodeCodecs } from '@jackdaw/codecs';
-import { clientHost, largestConfigBytes, replicasPerBroker } from '@jackdaw/metadata';
+import { clientHost, deadLetterEnableKey, largestConfigBytes, replicasPerBroker } from '@jackdaw/metadata';
+import { defaultDeadLetterTopic } from '@jackdaw/protocol';
 import type { BrokerFeatures, BrokerServices } from '../api/dispatch/broker-services.ts';
 import { BackupService } from '../features/backup/backup-service.ts';
 import { DedupService } from '../features/dedup/dedup-service.ts';
@@ -18,7 +19,7 @@ import { RegistryService } from '../features/registry/registry-service.ts';
 import { RecordCache } from '../features/schedule/record-cache.ts';
 import { ScheduleService } from '../features/schedule/schedule-service.ts';
 import { to } from '../core/security/access-guard.ts';
-import { deadLetterEnableKey } from '../features/delivery/dead-letter-target.ts';
+import { newDefaultDeadLetterTopic } from '../features/share/default-dead-letter-topic.ts';
 import { RecordCopier } from '../features/delivery/record-copier.ts';
 import { ShareService } from '../features/share/share-service.ts';
 import { ShareStateCharges } from '../features/share/share-state-charges.ts';
@@ -313,7 +314,14 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
       peers,
       topicConfigs,
       nextProducerId: () => producerIds.next(),
-      createTopic: (name) => topicCreation.create([name], deadLetterTopicOptions),
+      createTopic: async (name) => {
+        if (name !== defaultDeadLetterTopic) return await topicCreation.create([name], deadLetterTopicOptions);
+        const wantedFactor = config.view.number('share.coordinator.state.topic.replication.factor');
+        const failure = await topicCreation.createAs(
+          newDefaultDeadLetterTopic(Math.min(wantedFactor, dependencies.expectedBrokers())),
+        );
+        if (failure !== null) throw new Error(`it cannot be created: ${failure}`);
+      },
       onBlocked: (group, topic, reason) =>
         log.warnRateLimited(
           { group, topic, reason },

@@ -17,7 +17,7 @@ import {
   tooManyPartitions,
 } from '@jackdaw/metadata';
 import type { CoordinatorTopic, MetadataImage, NumberKey } from '@jackdaw/metadata';
-import { auditTopic, ErrorCode, errorName, type CreateTopicsRequestDraft } from '@jackdaw/protocol';
+import { auditTopic, defaultDeadLetterTopic, ErrorCode, errorName, type CreateTopicsRequestDraft } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
 import { controllerApis } from '../../core/quorum/controller-apis.ts';
@@ -97,7 +97,8 @@ export class TopicCreation {
     // whose request happens to need them first.
     const userTopics: string[] = [];
     for (const name of missing) {
-      // A consumer that subscribes early must not take the audit topic's name.
+      // A consumer that subscribes early must not take the name of a topic that the brokers create on demand.
+      if (name === defaultDeadLetterTopic) continue;
       if (name === auditTopic && this.#broker.config.view.boolean('jackdaw.audit.topic.enable')) continue;
       const coordinator = coordinatorTopicNamed(name);
       if (coordinator === undefined) userTopics.push(name);

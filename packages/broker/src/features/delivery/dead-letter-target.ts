@@ -6,7 +6,14 @@
  * `ShareGroupDLQStateManager`.
  */
 import type { NodeId } from '@jackdaw/base';
-import { configResourceTypes, invalidTopicName, scheduledTopicOf, type ConfigView, type MetadataImage } from '@jackdaw/metadata';
+import {
+  configResourceTypes,
+  deadLetterEnableKey,
+  invalidTopicName,
+  scheduledTopicOf,
+  type ConfigView,
+  type MetadataImage,
+} from '@jackdaw/metadata';
 
 export interface DeadLetterPartition {
   readonly topicId: string;
@@ -20,8 +27,6 @@ export type DeadLetterTarget =
   | { readonly kind: 'mustBeCreated' }
   | { readonly kind: 'unusable'; readonly reason: string };
 
-/** The topic config that allows a topic to receive dead-letter records. */
-export const deadLetterEnableKey = 'errors.deadletterqueue.group.enable';
 const autoCreateKey = 'errors.deadletterqueue.auto.create.topics.enable';
 const topicPrefix = 'errors.deadletterqueue.topic.name.prefix';
 

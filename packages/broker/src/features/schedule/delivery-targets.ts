@@ -1,7 +1,7 @@
 /**
  * Resolves the target of due records. The checks that were made when they were produced are repeated at delivery time.
  */
-import { configResourceTypes, isAuditTopic, isInternalTopic } from '@jackdaw/metadata';
+import { configResourceTypes, isBrokerTopic } from '@jackdaw/metadata';
 import { queueNames } from '@jackdaw/protocol';
 import { toDeadLetters, type RouteName, type ScheduledQueue } from '@jackdaw/schedule';
 import { resolveDeadLetterPartition } from '../delivery/dead-letter-target.ts';
@@ -75,7 +75,7 @@ export function targetProblem(
   name: string,
   { image, topicConfigs }: Pick<SchedulingBroker, 'image' | 'topicConfigs'>,
 ): string | null {
-  if (isInternalTopic(name) || isAuditTopic(image(), name)) return 'it is an internal topic';
+  if (isBrokerTopic(image(), name)) return 'it is an internal topic';
   if (image().topicByName(name) === null) return 'the topic does not exist';
   if (topicConfigs.of(name).mirrored !== null) return 'it is a read-only mirrored topic';
   return topicConfigs.scheduledOf(name) === null ? null : 'it is itself a schedule or retry topic';

@@ -12,7 +12,7 @@ import {
   type TopicPattern,
 } from '@jackdaw/gateway';
 import { ownerOf, unavailable, type LargeBatches, type RequestScopes } from '@jackdaw/http';
-import { isAuditTopic, brokerOfLink, isInternalTopic, linkListenerName } from '@jackdaw/metadata';
+import { brokerOfLink, isBrokerTopic, linkListenerName } from '@jackdaw/metadata';
 import { controllerFor } from '../../api/03-metadata.ts';
 import { tooManyPatternsMessage, type PatternScheduler } from '../../runtime/time/pattern-scheduler.ts';
 import type { ClientLinks } from '../console/client-links.ts';
@@ -61,7 +61,7 @@ function gatewayHostOf(parts: GatewayParts): GatewayHost {
     clusterId: services.clusterId,
     cluster: image,
     controllerId: () => controllerFor(services, [...image().brokers.values()].filter(({ fenced }) => !fenced).map(idOf)),
-    isInternalTopic: (name) => isInternalTopic(name) || isAuditTopic(services.image(), name),
+    isInternalTopic: (name) => isBrokerTopic(services.image(), name),
     shownListener: config.interBrokerListenerName ?? config.listeners[0]?.name ?? null,
     publicUrl: null,
     topicPattern: (text, user) => compileTopicPattern(text, { patterns: services.patterns, owner: ownerOf(user), topicNames }),

@@ -7,8 +7,7 @@ import { softwareVersion } from '@jackdaw/client';
 import type { ConsoleHost, ConsoleSettings, MayDo } from '@jackdaw/console';
 import type { LargeBatches } from '@jackdaw/http';
 import {
-  isAuditTopic,
-  isInternalTopic,
+  isBrokerTopic,
   balanceSettings,
   brokerConfigKeys,
   brokerKeyNamed,
@@ -133,7 +132,7 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
       const grants = needs.map(({ operation, topic }) => guard.grantingGroup(to(operation, 'TOPIC'), topic));
       services.audit.record({ ...entry, ...actorOf({ connection }, grants) }, { isAdminRequest: true });
     },
-    isInternalTopic: (name) => isInternalTopic(name) || isAuditTopic(services.image(), name),
+    isInternalTopic: (name) => isBrokerTopic(services.image(), name),
     mayDo: ({ principal, address }): MayDo => {
       const guard = access.guardFor({ principal, remoteAddress: address }, noApi);
       return (operation, resourceType, name) => guard.wouldAllow({ operation, resourceType }, name);
