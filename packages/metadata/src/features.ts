@@ -81,6 +81,23 @@ export function supportsAcksOneMode(image: Pick<ImageContents, 'features'>): boo
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/**
+ * Whether leaders record when batches with old timestamps arrive (B24). A broker of 0.8.0 would delete them by their timestamps.
+ */
+export function supportsArrivalTimes(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
+/** Whether `min.insync.replicas` may be unset. A broker of 0.8.0 would then use 1 where the controller uses 2. */
+export function supportsUnsetMinIsr(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
+/** Whether the metadata can record that a topic grows with the cluster. */
+export function supportsTopicGrowth(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

@@ -37,6 +37,7 @@ export {
   shareVersionFeature,
   streamsVersionFeature,
   supportedFeatures,
+  supportsArrivalTimes,
   supportsRecopy,
   transactionVersionFeature,
 } from './features.ts';
