@@ -53,3 +53,5 @@ writable+=(/tmp/kafka-logs /tmp/kraft-combined-logs /kafka)
 mkdir -p "${writable[@]}" /var/lib/kafka/data /bitnami/kafka/data
 chown -R node:root "${writable[@]}"
 chmod -R g+w "${writable[@]}"
+# The data directories are closed to all other users, also on the host that has the volume.
+chmod o-rwx /var/lib/jackdaw /var/lib/kafka/data /bitnami/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs /kafka/data

@@ -19,6 +19,7 @@ export {
 export { canonicalDecimal, parseDecimal, type Decimal } from './decimal.ts';
 export { durationMs, parseDuration } from './duration.ts';
 export { asError, errorMessageOf, isErrorObject, shareAcrossCopies } from './error-message.ts';
+export { dataDirectoryMode, dataFileMode } from './file-modes.ts';
 export {
   maxSafeOffset,
   type BytePosition,

@@ -9,6 +9,7 @@ import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { dataDirectoryMode } from '@jackdaw/base';
 import type { Invocation } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
 import { defaultPort, recordDefaultPortOwner } from './default-port.ts';
@@ -86,7 +87,7 @@ export interface SpawnOptions {
 
 /** Spawns the broker and returns its process identity without waiting for it to serve clients. */
 export function spawnBroker(state: DevState, broker: DevBroker, surroundings: SpawnOptions): ProcessIdentity {
-  mkdirSync(broker.dataDir, { recursive: true });
+  mkdirSync(broker.dataDir, { recursive: true, mode: dataDirectoryMode });
   if (broker.port === defaultPort) recordDefaultPortOwner(dirname(broker.dataDir), surroundings.env);
   resetDiskDelay(broker);
   const diskDelay = ['--dev-disk-delay', diskDelayFile(broker)];

@@ -8,6 +8,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { dataDirectoryMode } from '@jackdaw/base';
 import { retryIfDenied } from '@jackdaw/log/system-files';
 import { CommandError } from '../failure.ts';
 import { dropCopiedLocks, homeOf, isHome, thisHome } from './home.ts';
@@ -91,7 +92,7 @@ export function expectState(directory: string): DevState {
 
 /** Writes the state file. The first write into a copied directory makes it an independent cluster. */
 export function writeState(directory: string, state: DevState): void {
-  mkdirSync(directory, { recursive: true });
+  mkdirSync(directory, { recursive: true, mode: dataDirectoryMode });
   const replaced = readStateFile(directory);
   if (replaced !== undefined && !isHome(directory, homeOf(replaced))) {
     dropCopiedLocks(replaced.brokers.map((broker) => ({ ...broker, ...brokerPaths(directory, broker.id) })));

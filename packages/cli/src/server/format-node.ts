@@ -5,6 +5,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { dataDirectoryMode } from '@jackdaw/base';
 import type { BrokerConfig } from '@jackdaw/broker';
 import { removeFile } from '@jackdaw/log/system-files';
 import { fromBroker } from '../broker-package.ts';
@@ -98,7 +99,7 @@ function ownDirectoryId({ nodeId }: BrokerConfig, voters: readonly FirstVoter[] 
 }
 
 async function writeVoters(directory: string, voters: readonly FirstVoter[]): Promise<void> {
-  mkdirSync(directory, { recursive: true });
+  mkdirSync(directory, { recursive: true, mode: dataDirectoryMode });
   writeFileSync(join(directory, await fromBroker('initialVotersFile')), (await fromBroker('initialVotersText'))(voters));
 }
 
@@ -107,7 +108,7 @@ async function writeFeatures(directory: string, levels: ReadonlyMap<string, numb
   if (existsSync(join(directory, 'raft'))) {
     return context.out.warn('this node already belongs to a cluster, which keeps its levels; see `jackdaw cluster features`');
   }
-  mkdirSync(directory, { recursive: true });
+  mkdirSync(directory, { recursive: true, mode: dataDirectoryMode });
   writeFileSync(join(directory, await fromBroker('initialFeaturesFile')), (await fromBroker('initialFeaturesText'))(levels));
 }
 
@@ -136,7 +137,7 @@ async function usersOf(given: readonly string[], config: BrokerConfig, context: 
 }
 
 function writeUsers(directory: string, { fileName, content }: FirstUsers): void {
-  mkdirSync(directory, { recursive: true });
+  mkdirSync(directory, { recursive: true, mode: dataDirectoryMode });
   const path = join(directory, fileName);
   // Remove any existing file first, because overwriting it would keep its possibly permissive mode.
   removeFile(path);
@@ -172,7 +173,7 @@ function writeMeta(
   dir: string,
   { clusterId, nodeId, directoryId }: { clusterId: string; nodeId: number; directoryId: string | null },
 ): void {
-  mkdirSync(dir, { recursive: true });
+  mkdirSync(dir, { recursive: true, mode: dataDirectoryMode });
   const lines = ['version=1', `cluster.id=${clusterId}`, `node.id=${nodeId}`, `directory.id=${directoryId ?? randomClusterId()}`];
   writeFileSync(join(dir, 'meta.properties'), `${lines.join('\n')}\n`, { flag: 'wx' });
 }

@@ -9,7 +9,7 @@
 
 import * as nodeFs from 'node:fs';
 import { dirname } from 'node:path';
-import { errorMessageOf } from '@jackdaw/base';
+import { dataDirectoryMode, dataFileMode, errorMessageOf } from '@jackdaw/base';
 import { readDirect } from './direct-read.ts';
 import {
   StorageError,
@@ -41,7 +41,7 @@ export class NodeFs implements Fs {
   readonly #directPaths = new Map<FileHandle, string>();
 
   open(path: string, mode: OpenMode): FileHandle {
-    const file = attemptOnName(path, () => nodeFs.openSync(path, openFlags[mode], 0o644));
+    const file = attemptOnName(path, () => nodeFs.openSync(path, openFlags[mode], dataFileMode));
     if (mode === 'direct') this.#directPaths.set(file, path);
     else if (mode !== 'read') this.#preallocation.onOpen(file, path);
     return file;
@@ -147,7 +147,7 @@ export class NodeFs implements Fs {
   }
 
   makeDirectory(path: string): void {
-    attempt(path, () => nodeFs.mkdirSync(path, { recursive: true }));
+    attempt(path, () => nodeFs.mkdirSync(path, { recursive: true, mode: dataDirectoryMode }));
   }
 
   rename(from: string, to: string): void {

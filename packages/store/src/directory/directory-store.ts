@@ -10,6 +10,7 @@
 import { mkdir, open, rename, stat, utimes, type FileHandle } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { dataDirectoryMode, dataFileMode } from '@jackdaw/base';
 import { pageSizeOf } from '../listing.ts';
 import { checkPrecondition, checkPut, selectRange, slicesOf } from '../object-body.ts';
 import { checkKey, checkPrefix } from '../object-keys.ts';
@@ -146,7 +147,7 @@ export class DirectoryStore implements ObjectStore {
       checkPrecondition(`${this.url}/${key}`, previous?.etag ?? null, options);
       const info = await stampAfter(previous, { key, file: change.file }, call);
       for (let attempt = 0; attempt < maxRenameAttempts && (await change.isIntact()); attempt++) {
-        await tryFileCall(call, ['ENOENT'], () => mkdir(dirname(path), { recursive: true }));
+        await tryFileCall(call, ['ENOENT'], () => mkdir(dirname(path), { recursive: true, mode: dataDirectoryMode }));
         if ((await tryFileCall(call, ['ENOENT'], () => rename(change.file, path))) === null) continue;
         this.#unsynced.set(key, info);
         return info;
@@ -214,7 +215,7 @@ export class DirectoryStore implements ObjectStore {
 }
 
 async function writeDurably(path: string, slices: AsyncIterable<Buffer>, call: StoreCall): Promise<void> {
-  const file = await fileCall(call, () => open(path, 'wx'));
+  const file = await fileCall(call, () => open(path, 'wx', dataFileMode));
   try {
     for await (const slice of slices) await fileCall(call, () => file.writeFile(slice));
     await fileCall(call, () => file.sync());

@@ -12,6 +12,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { mkdir, readdir, rename, rmdir, stat, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { dataDirectoryMode } from '@jackdaw/base';
 import type { StoreCall } from '../store-calls.ts';
 import { cleanupOf, fileCall, missing, tryFileCall } from './file-calls.ts';
 
@@ -87,7 +88,7 @@ export class StagedChange {
 /** Creates the work directory, and removes the changes that killed processes have left in it. */
 export async function prepareWorkDirectory(workDirectory: string, call: StoreCall): Promise<void> {
   for (const parent of [join(workDirectory, 'staging'), join(workDirectory, 'locks')]) {
-    await fileCall(call, () => mkdir(parent, { recursive: true }));
+    await fileCall(call, () => mkdir(parent, { recursive: true, mode: dataDirectoryMode }));
     for (const name of await fileCall(call, () => readdir(parent))) {
       const directory = join(parent, name);
       const stats = await tryFileCall(call, missing, () => stat(directory));

@@ -7,7 +7,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { errorMessageOf } from '@jackdaw/base';
+import { dataDirectoryMode, errorMessageOf } from '@jackdaw/base';
 import { updateFeatures } from '@jackdaw/client';
 import { authorizerEntries } from '@jackdaw/client/security';
 import { firstStepsLines } from '../../access/first-steps.ts';
@@ -213,7 +213,7 @@ async function createState(directory: string, params: ClusterParams & { readonly
  */
 function withTier(directory: string, state: DevState): DevState {
   const storePath = join(directory, 'store');
-  mkdirSync(storePath, { recursive: true });
+  mkdirSync(storePath, { recursive: true, mode: dataDirectoryMode });
   const configs = Object.entries({
     'remote.log.storage.system.enable': 'true',
     'jackdaw.store.url': pathToFileURL(storePath).href,

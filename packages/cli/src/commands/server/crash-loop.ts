@@ -8,6 +8,7 @@
  */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { dataDirectoryMode } from '@jackdaw/base';
 import { removeFile } from '@jackdaw/log/system-files';
 import { CommandError } from '../../failure.ts';
 
@@ -64,7 +65,7 @@ export class CrashLoop {
     const count = isFast ? readCrashes(this.#path).count + 1 : 0;
     const crashes: Crashes = { count, lastError: describe(error) };
     try {
-      mkdirSync(join(this.#path, '..'), { recursive: true });
+      mkdirSync(join(this.#path, '..'), { recursive: true, mode: dataDirectoryMode });
       writeFileSync(this.#path, `${JSON.stringify(crashes)}\n`);
     } catch {
       // The crash goes uncounted.
