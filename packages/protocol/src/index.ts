@@ -8,6 +8,7 @@ export {
   AclPattern,
   AclPermission,
   AclResource,
+  aclResourceName,
   clusterResourceName,
   operationsOfResource,
   authorizationErrorFor,

@@ -5,6 +5,7 @@ import {
   AclOperation,
   AclPattern,
   AclPermission,
+  aclResourceName,
   apis,
   ErrorCode,
   userImportOutcomes,
@@ -134,7 +135,7 @@ export const securityRules = [
 function aclItem(acl: AclBinding, { existed, exists }: { readonly existed: boolean; readonly exists: boolean }): AuditItem {
   const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
   const text = `${nameIn(AclPermission, permissionType)} ${nameIn(AclOperation, operation)} for ${principal} from ${host}`;
-  const resource = patternType === AclPattern.PREFIXED ? `${resourceName}*` : resourceName;
+  const resource = aclResourceName(resourceName, patternType === AclPattern.PREFIXED);
   return item(resourceTypeName(resourceType), resource, [change('acl', existed ? text : null, exists ? text : null)], inOrder);
 }
 
