@@ -98,6 +98,11 @@ export function supportsTopicGrowth(image: Pick<ImageContents, 'features'>): boo
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/** Whether a partition leader may send ReportOffsetJumps, which a broker of 0.8.0 does not know. */
+export function supportsOffsetJumps(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

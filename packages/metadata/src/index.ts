@@ -38,6 +38,7 @@ export {
   streamsVersionFeature,
   supportedFeatures,
   supportsArrivalTimes,
+  supportsOffsetJumps,
   supportsRecopy,
   transactionVersionFeature,
 } from './features.ts';

@@ -190,7 +190,8 @@ jackdaw.group.added.partitions.from.start boolean true - cluster medium
 offsets.retention.check.interval.ms long 600000 >=1 ro high
   How often expired offsets are removed.
 offsets.retention.minutes int 10080 >=1 ro high
-  How long the committed offsets of an empty group are retained.
+  If set, the committed offsets of an empty group expire after this time, as in Kafka. Otherwise they are kept while their topic
+  exists, and only those older than the default can be removed, when memory is short.
 offsets.topic.num.partitions int 50 >=1 ro high
   Number of partitions with which __consumer_offsets is created. It cannot be changed later.
 offsets.topic.replication.factor short 3 >=1 ro high
