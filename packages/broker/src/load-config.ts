@@ -28,6 +28,7 @@ import { networkConfig } from './runtime/config/network-config.ts';
 import { applyStoreAliases, storeSettingsOf } from './runtime/config/store-config.ts';
 import { applyZooKeeperSettings } from './runtime/config/zookeeper-settings.ts';
 import { withCertifiedHost } from './core/security/certified-host.ts';
+import { inheritedTlsOf } from './core/security/http-tls.ts';
 import { checkSecurity } from './core/security/security-checks.ts';
 
 export interface LoadOptions extends GivenOptions {
@@ -77,12 +78,25 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   let network = networkConfig({ view, nodeId, roles, hostname, diagnostics });
   if (network !== null && options.skipsSecurityChecks !== true) {
     network = withCertifiedHost(view, nodeId, network);
-    checkSecurity(view, network, diagnostics);
+    checkSecurity(view, nodeId, network, diagnostics);
   }
   if (network === null || diagnostics.errors.length > 0) return failed(diagnostics.errors);
   warnAboutRiskySettings(view, network, diagnostics);
   const metadataLogDir = resolve(view.string('metadata.log.dir') ?? logDirs[0] ?? '.');
-  const config = brokerConfigOf({ view, nodeId, roles, hostname, network, logDirs, metadataLogDir, store, backup, proxy });
+  const inheritedTls = inheritedTlsOf(view, network.listeners);
+  const config = brokerConfigOf({
+    view,
+    nodeId,
+    roles,
+    hostname,
+    network,
+    inheritedTls,
+    logDirs,
+    metadataLogDir,
+    store,
+    backup,
+    proxy,
+  });
   const warnings = [...settings.warnings, ...diagnostics.warnings].map((warning) => printable(providers.hide(warning)));
   return { ok: true, config, sources: settings.origins, warnings };
 }

@@ -27,6 +27,8 @@ import { intOf } from './shared/config-alterations.ts';
 import { configAccess } from './shared/config-alterations.ts';
 import { defineHandler } from './dispatch/handler.ts';
 import { mapInSlices } from '../runtime/time/map-in-slices.ts';
+import { httpPortNames } from '../core/security/http-tls.ts';
+import { usesTls } from '../runtime/config/broker-config.ts';
 
 type Resource = DescribeConfigsRequest['resources'][number];
 type Result = DescribeConfigsResponseDraft['results'][number];
@@ -177,13 +179,15 @@ function failed({ resourceType, resourceName }: Resource, { errorCode, errorMess
 const limitByKey = new Map<string, AdjustableName>(adjustableNames.map((name) => [limitTable[name].key, name]));
 const batchSizeKeys: ReadonlySet<string> = new Set(['max.message.bytes', 'message.max.bytes', 'max.decompressed.message.bytes']);
 
-/** Reports the effective value of a limit's config, which can differ from the configured one. The synonyms still show that. */
+/** Reports the effective value of a limit or an HTTP port's protocol. The synonyms still show the configured one. */
 function withAppliedValue(
   { limits, config }: Pick<BrokerServices, 'limits' | 'config'>,
   type: DescribedResource['type'],
   entry: ConfigEntry,
 ): ConfigEntry {
   if (type !== 'broker' && type !== 'topic') return entry;
+  const httpPort = httpPortNames.find((port) => entry.name === `${port}.security.protocol`);
+  if (httpPort !== undefined) return { ...entry, value: usesTls(config, httpPort) ? 'SSL' : 'PLAINTEXT' };
   const limit = limitByKey.get(entry.name);
   // A dynamic config is reported as it was set, because tools such as Terraform expect to read back what they wrote.
   if (limit !== undefined && entry.configSource !== configSources.dynamicBroker)

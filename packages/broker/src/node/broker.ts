@@ -19,6 +19,9 @@ import { generationOf } from '../core/quorum/generation.ts';
 import { lostMajorityProblem } from '../core/quorum/missing-metadata.ts';
 import { pingNode } from '../core/quorum/ping-node.ts';
 import { rpcAddressOf } from '../core/quorum/rpc-address.ts';
+import { lacksBrokerLogin, requiresClientLogin } from '../core/security/broker-login.ts';
+import { nameAccess } from '../web/observability/name-access.ts';
+import { loneBrokerHandlers } from './broker-login-guard.ts';
 import { withCheckedPeers } from '../runtime/rpc/checked-peers.ts';
 import { highWatermark } from '../core/storage/maintenance.ts';
 import { NodeEnvironment } from './environment.ts';
@@ -384,7 +387,9 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
   };
   const peers = security.peers(() => core.metadata.image, core.members);
   return {
-    rpcHandlers: withCheckedPeers(environment.fence.incoming(rpcHandlers), peers),
+    rpcHandlers: lacksBrokerLogin(config)
+      ? loneBrokerHandlers(environment, core.controllerService.handlePing)
+      : withCheckedPeers(environment.fence.incoming(rpcHandlers), peers),
     onConnectionsFull: (reason) => parts.outcomes.onConnectionsFull(reason),
     onRpcBound: (port) => core.onBound(port),
     clients: {
@@ -398,6 +403,10 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
       isReady: reportReadiness,
       isStarted: () => health.started(),
       isSettled,
+      nameAccess: nameAccess(
+        config,
+        () => !config.roles.broker && [...core.metadata.image.brokers.values()].some(requiresClientLogin),
+      ),
       applications: consoleCore.application === null ? [] : [consoleCore.application],
     },
   };

@@ -11,6 +11,7 @@ import { addressText, parseAddress } from '../runtime/config/endpoints.ts';
 import { pingNode } from '../core/quorum/ping-node.ts';
 import { ControllerDriver } from '../core/quorum/controller-driver.ts';
 import { describeDivergence } from '../core/quorum/divergence.ts';
+import { registrationProblem } from '../core/security/broker-login.ts';
 import { ControllerService } from '../core/quorum/controller-service.ts';
 import { describeQuorum } from '../core/quorum/describe-quorum.ts';
 import { ExpectedBrokers } from '../core/quorum/expected-brokers.ts';
@@ -297,6 +298,7 @@ export class NodeCore {
         listenerName: config.controllerListener.name,
         ping: (address) => this.#ping(address),
       }),
+      checkRegistration: (request) => registrationProblem(config, request),
       introduction: () => ({
         isController: config.roles.controller,
         isControllerOnly: !config.roles.broker,

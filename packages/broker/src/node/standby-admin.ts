@@ -6,6 +6,7 @@ import type { Logger } from '../runtime/logging/logger.ts';
 import { Loggers } from '../runtime/logging/loggers.ts';
 import type { HttpApplication } from '../web/observability/admin-server.ts';
 import { BrokerLog } from '../web/observability/broker-log.ts';
+import { nameAccess } from '../web/observability/name-access.ts';
 import { publicRequests } from '../web/observability/public-requests.ts';
 import { startSharedAdminServer, type AdminEndpoints, type SharedAdminServer } from '../web/observability/shared-admin-server.ts';
 import { systemPlatform } from '../runtime/platform/system-platform.ts';
@@ -21,6 +22,7 @@ export function startStandbyAdminServer(config: BrokerConfig, logger: Logger, un
       port: config.admin?.port ?? 0,
       tls: security.adminTls,
       isPublic: publicRequests(config),
+      nameAccess: nameAccess(config),
       applications: config.view.string('jackdaw.console') === 'off' ? [] : [unavailableConsole],
       onError: (error) => log.error(error, 'admin request failed'),
     },

@@ -16,6 +16,7 @@ import { isIndispensable } from '../core/storage/directory-failures.ts';
 import { removeImpossibleEpochs } from '../core/storage/impossible-epochs.ts';
 import { openLogs } from '../core/storage/open-logs.ts';
 import { releaseReserveForStartup } from '../runtime/database/disk-reserve.ts';
+import { expectBrokerLoginIfNeeded } from './broker-login-guard.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { NodeCore } from './node-core.ts';
 import { LocalRegistration } from './local-registration.ts';
@@ -39,6 +40,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
   expectNotSuperseded(platform.fs, config);
   makeRoomToStart(environment);
   await expectNoIncompatibleNodes(environment);
+  await expectBrokerLoginIfNeeded(environment);
   const logManager = await openLogs(config, {
     platform,
     log,

@@ -4,15 +4,16 @@
  * It uses the inter-broker port, because the node's configuration has the addresses and the credentials for that. It reads only
  * meta.properties, so the node itself may be running.
  */
-import { errorMessageOf } from '@jackdaw/base';
+import { errorMessageOf, type NodeId } from '@jackdaw/base';
 import { readMetaProperties } from '@jackdaw/log';
-import { jackdawVersionFeature, MetadataImage, minJackdawLevel } from '@jackdaw/metadata';
+import { internalTopics, jackdawVersionFeature, MetadataImage, minJackdawLevel } from '@jackdaw/metadata';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
-import { callController } from '../core/quorum/call-controller.ts';
+import { callController, type ControllerTarget } from '../core/quorum/call-controller.ts';
 import { GenerationFence } from '../core/quorum/generation-fence.ts';
 import { withStoredIdentity } from '../core/quorum/join-cluster.ts';
 import { knownAddresses, olderNodesAmong, pingCluster, type OlderNode } from '../core/quorum/older-nodes.ts';
+import { lacksBrokerLogin, OpenControllerListenerError } from '../core/security/broker-login.ts';
 import { BrokerSecurity } from '../core/security/broker-security.ts';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
 import { createLogger } from '../runtime/logging/logger.ts';
@@ -26,9 +27,11 @@ export type UpgradeCheck =
   | { readonly kind: 'canJoin' }
   | { readonly kind: 'needsRaise' }
   | { readonly kind: 'needsFullStop'; readonly node: OlderNode }
+  | { readonly kind: 'needsBrokerLogin'; readonly error: OpenControllerListenerError }
   | { readonly kind: 'unknown'; readonly reason: string };
 
 const timeoutMs = 5_000;
+const membersTimeoutMs = 2_000;
 const safeDowngrade = 2;
 
 /** Never rejects: a failure is the reason of an `unknown` result. */
@@ -41,8 +44,7 @@ export async function checkUpgrade(given: BrokerConfig, platform: Platform = sys
     const logger = createLogger({ nodeId: config.nodeId, level: 'silent', format: 'json' });
     const log = new BrokerLog(new Loggers(logger), { clock: platform.clock, timers: platform.scheduler });
     security = new BrokerSecurity(config, platform, log);
-    const addresses = knownAddresses({ config, image: new MetadataImage(), voters: null });
-    return await askCluster(new GenerationFence().outgoing(security.platform.rpc), addresses, meta.clusterId, platform);
+    return await askCluster(new GenerationFence().outgoing(security.platform.rpc), config, meta.clusterId, platform);
   } catch (error) {
     return { kind: 'unknown', reason: errorMessageOf(error) };
   } finally {
@@ -52,24 +54,38 @@ export async function checkUpgrade(given: BrokerConfig, platform: Platform = sys
 
 async function askCluster(
   rpc: RpcNetwork,
-  addresses: readonly string[],
+  config: BrokerConfig,
   clusterId: string,
   { clock, scheduler: timers }: Platform,
 ): Promise<UpgradeCheck> {
+  const addresses = knownAddresses({ config, image: new MetadataImage(), voters: null });
   const responses = await pingCluster(rpc, addresses, clusterId);
   if (responses.size === 0) return { kind: 'unknown', reason: `no node of this cluster responded at ${addresses.join(', ')}` };
+  const view = [...responses.values()].map(({ quorum }) => quorum).find((quorum) => (quorum?.leaderId ?? -1) >= 0);
+  const target = view ? { rpc, clock, timers, clusterId, view } : null;
+  if (target !== null && lacksBrokerLogin(config)) {
+    const others = (await membersOf(target)).filter((id) => id !== config.nodeId);
+    if (others.length > 0) return { kind: 'needsBrokerLogin', error: new OpenControllerListenerError(config, others) };
+  }
   const older = olderNodesAmong(responses);
   if (older.length === 0) return { kind: 'canJoin' };
   const incompatible = older.find(({ supportsMinLevel }) => !supportsMinLevel);
   if (incompatible !== undefined) return { kind: 'needsFullStop', node: incompatible };
-  const view = [...responses.values()].map(({ quorum }) => quorum).find((quorum) => (quorum?.leaderId ?? -1) >= 0);
-  if (!view) return { kind: 'unknown', reason: 'the quorum has no leader' };
+  if (target === null) return { kind: 'unknown', reason: 'the quorum has no leader' };
   // The controller of 0.8.0 has no call that returns the level. But it rejects a downgrade to a level above the current one.
   const update = { feature: jackdawVersionFeature, maxVersionLevel: minJackdawLevel, upgradeType: safeDowngrade };
   const request = { timeoutMs, validateOnly: true, featureUpdates: [update] };
-  const target = { rpc, clock, timers, clusterId, view };
   const { errorCode, errorMessage } = await callController(target, controllerApis.updateFeatures, request, timeoutMs);
   if (errorCode === ErrorCode.NONE) return { kind: 'canJoin' };
   if (errorMessage?.includes("Can't downgrade to a newer version") === true) return { kind: 'needsRaise' };
   return { kind: 'unknown', reason: errorMessage ?? errorName(errorCode) };
+}
+
+/** Returns the ids of the voters, and of the running brokers that follow them. */
+async function membersOf(target: ControllerTarget): Promise<NodeId[]> {
+  const request = { topics: [{ topicName: internalTopics.clusterMetadata, partitions: [{ partitionIndex: 0 }] }] };
+  // A broker that already admits no other node rejects this call too.
+  const response = await callController(target, controllerApis.describeQuorum, request, membersTimeoutMs).catch(() => null);
+  const observers = response?.topics[0]?.partitions[0]?.observers ?? [];
+  return [...target.view.voters.map(({ nodeId }) => nodeId), ...observers.map(({ replicaId }) => replicaId)];
 }

@@ -6,24 +6,19 @@
  * skips the check from then on.
  */
 import { join } from 'node:path';
-import { isLockedByRunningProcess, StorageError } from '@jackdaw/log';
+import { StorageError } from '@jackdaw/log';
 import { isBelowMinLevel } from '@jackdaw/metadata';
 import type { MetadataState } from '../core/quorum/metadata-state.ts';
 import { quorumDirectory } from '../core/quorum/missing-metadata.ts';
-import { findOlderNodes, OlderNodesError, type KnownCluster } from '../core/quorum/older-nodes.ts';
-import { RaftStore } from '../core/quorum/raft-store.ts';
-import { latestStoredImage, latestStoredVoters } from '../core/quorum/stored-image.ts';
+import { findOlderNodes, OlderNodesError } from '../core/quorum/older-nodes.ts';
 import type { NodeEnvironment } from './environment.ts';
+import { readStoredCluster } from './stored-cluster.ts';
 
 const markerFile = 'min-level-reached';
 
 /** Rejects with OlderNodesError. */
 export async function expectNoIncompatibleNodes(environment: NodeEnvironment): Promise<void> {
-  const cluster = await readUnmarkedCluster(environment).catch((error: unknown) => {
-    // A failed disk or a corrupt database is reported when the storage is opened.
-    if (error instanceof StorageError) return null;
-    throw error;
-  });
+  const cluster = await readStoredCluster(environment, markerFile);
   if (cluster === null || !isBelowMinLevel(cluster.image)) return;
   const nodes = await findOlderNodes(environment.platform.rpc, cluster);
   // Beside 0.8.0 the node starts and waits (quorum/min-level-watch.ts), and can still be rolled back.
@@ -45,20 +40,4 @@ export function markWhenMinLevelReached({ config, platform: { fs } }: NodeEnviro
       if (!(error instanceof StorageError)) throw error;
     }
   });
-}
-
-/** Returns null if the node has the marker file or no metadata, or if it is already running. */
-async function readUnmarkedCluster({ config, platform }: NodeEnvironment): Promise<KnownCluster | null> {
-  const { fs, processes, random } = platform;
-  const directory = quorumDirectory(config);
-  if (fs.stat(join(directory, markerFile)) !== null || fs.stat(join(directory, 'CURRENT')) === null) return null;
-  if (config.logDirs.some((path) => isLockedByRunningProcess(fs, path, processes))) return null;
-  const database = await platform.openDatabase(directory);
-  try {
-    if (await RaftStore.isUnused(database)) return null;
-    const { storage } = await RaftStore.open(database, random);
-    return { config, image: latestStoredImage(storage), voters: latestStoredVoters(storage) };
-  } finally {
-    await database.close();
-  }
 }

@@ -8,6 +8,7 @@ import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { fstatSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
+import { createServer as createHttpsServer } from 'node:https';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
@@ -79,6 +80,16 @@ test(
     await Promise.all([once(server, 'secureConnection'), once(secured, 'secureConnect')]);
   },
 );
+
+test("an HTTPS server's 'secureConnection' listeners serve HTTP on a plain socket", options, async (context) => {
+  const server = createHttpsServer(identityOf('broker'), (_request, response) => response.end('plain'));
+  const starters = server.listeners('secureConnection') as ((this: Server, socket: Socket) => void)[];
+  server.removeAllListeners('connection');
+  const { client, accepted } = await connectTo(context, server);
+  for (const start of starters) start.call(server, accepted);
+  client.write('GET / HTTP/1.0\r\n\r\n');
+  assert.match(await text(client), /^HTTP\/1\.1 200 .*plain$/s);
+});
 
 test("the HTTP parser reads only what the socket's 'data' listeners are given", options, async (context) => {
   const total = 200;

@@ -3,7 +3,7 @@
  */
 import { basename } from 'node:path';
 import type { BrokerConfig } from '@jackdaw/broker';
-import { CommandError } from '../failure.ts';
+import { CommandError, exitCodes } from '../failure.ts';
 
 const idTaken = 'NODE_ID_TAKEN';
 const earlierRelease = 'EARLIER_RELEASE';
@@ -59,6 +59,8 @@ export function explainStart(error: unknown, config: BrokerConfig): unknown {
     return new CommandError('NOT_RESTORED', error.message, { hint: String(error.remedy), cause: error });
   if (error.name === 'OlderNodesError' && 'remedy' in error)
     return new CommandError(earlierRelease, error.message, { hint: String(error.remedy), cause: error });
+  if (error.name === 'OpenControllerListenerError' && 'remedy' in error)
+    return new CommandError('CONFIG', error.message, { exitCode: exitCodes.usage, hint: String(error.remedy), cause: error });
   if (error.name === 'BackupError' && 'code' in error && 'remedy' in error)
     return new CommandError(String(error.code), error.message, { hint: String(error.remedy), cause: error });
   const code = 'code' in error ? String(error.code) : '';

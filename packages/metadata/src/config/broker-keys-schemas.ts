@@ -23,11 +23,16 @@ schema.registry.names list '' - ro low
   in a cluster without authentication.
 schema.registry.port int -1 -1..65535 ro medium
   Port of the schema registry, usually 8081. 0 picks a free port, and -1 disables the registry.
-schema.registry.security.protocol string PLAINTEXT {PLAINTEXT,SSL} ro medium
-  Set to SSL to serve the schema registry over HTTPS, using the certificates in listener.name.schema.registry.ssl.* or ssl.*.
 `;
 
-export const schemaBrokerKeys = readKeyTable(port, {
-  status: 'honoured',
-  isDynamicOnly: true,
-});
+/** DescribeConfigs lists this config even if it is unset, because clients find the registry's effective protocol there. */
+const protocol = `
+schema.registry.security.protocol string null {PLAINTEXT,SSL} ro medium
+  SSL serves the schema registry over HTTPS, using the certificates in listener.name.schema.registry.ssl.* or ssl.*. If unset, a
+  port that takes passwords or tokens from other machines uses HTTPS if a client listener has TLS, with the same certificate.
+`;
+
+export const schemaBrokerKeys = [
+  ...readKeyTable(port, { status: 'honoured', isDynamicOnly: true }),
+  ...readKeyTable(protocol, { status: 'honoured' }),
+];

@@ -93,8 +93,13 @@ config.providers list '' - cluster low
   Names of the providers that resolve references to external secrets, such as \${name:path:key}. config.providers.<name>.class
   must be Kafka's FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider. The providers env, file and directory are
   predefined. Clients cannot add providers.
-admin.security.protocol string PLAINTEXT {PLAINTEXT,SSL} ro medium
-  Set to SSL to serve /metrics and /health/* over HTTPS, using the certificates in listener.name.admin.ssl.* or ssl.*.
+admin.security.protocol string null {PLAINTEXT,SSL} ro medium
+  SSL serves the console, /metrics and /health/* over HTTPS, using the certificates in listener.name.admin.ssl.* or ssl.*. If
+  unset, a port that takes passwords or tokens from other machines uses HTTPS if a client listener has TLS, with the same
+  certificate. Plain HTTP then gets only health and metrics without names.
+jackdaw.metrics.password password null - ro medium
+  Password of the HTTP user metrics, who can read /metrics and /health/* and nothing else. If clients must log in, other machines
+  need it to see the names of topics, groups, users and clients there. At least 16 characters. An empty value counts as unset.
 jackdaw.http.password.sources list '' - ro medium
   Credentials that the console, the schema registry and the HTTP gateway accept: names of SASL listeners, and SCRAM-SHA-256 or
   SCRAM-SHA-512 for SCRAM users. If empty, they accept any password that a client listener accepts. It also selects the
@@ -113,8 +118,11 @@ jackdaw.max.logins.per.ip int 5000 >=1 cluster medium
 jackdaw.sasl.oauthbearer.allow.unsigned boolean false - ro low
   For tests: OAUTHBEARER listeners without a key URL accept unsigned tokens, so anyone can log in as any user.
 jackdaw.plaintext.brokers.allowed boolean false - ro medium
-  Whether a broker with inter-broker TLS also communicates with brokers that do not use TLS. Set it only while migrating a
-  running cluster to TLS.
+  Whether a broker that authenticates other brokers also communicates with those that use PLAINTEXT. Set it only while you
+  secure a running cluster.
+jackdaw.inter.broker.network.trusted boolean false - ro medium
+  Declares that only brokers can reach the controller listener, so that they may use PLAINTEXT although clients must log in.
+  Any process that does reach that port can join as a broker and read all data.
 jackdaw.sasl.oauthbearer.groups.claim.name string null - ro medium
   The token claim, or dotted path, that lists the user's groups for Group: ACLs.
 jackdaw.sasl.oauthbearer.groups.claim.required boolean false - ro medium

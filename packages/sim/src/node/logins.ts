@@ -16,7 +16,7 @@ const users = [administrator, guest].map(({ username, password }) => `user_${use
 const loginModule = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 
 export const loginSettings: Readonly<Record<string, string>> = {
-  'security.inter.broker.protocol': 'PLAINTEXT',
+  'jackdaw.inter.broker.network.trusted': 'true',
   'sasl.enabled.mechanisms': 'PLAIN',
   'listener.name.sasl_plaintext.plain.sasl.jaas.config': `${loginModule} required ${users};`,
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',

@@ -3,6 +3,8 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import { limitTable } from '@jackdaw/base';
 import type { HttpTls } from '../security/broker-security.ts';
 import { paceHandshakes } from '../security/handshake-pacing.ts';
@@ -18,8 +20,21 @@ type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 const handshakeTimeoutMs = limitTable.httpHeaderTime.value;
 const absoluteTarget = /^https?:\/\/([^/?#@]+)([/?].*)?$/i;
 
-/** Creates an HTTPS server, or HTTP if `tls` is null. `handle` gets one request per connection at a time, in origin form. */
-export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle: Listener): Server {
+/** Explains why a port rejects plain HTTP. `key` is the config of its protocol. */
+export function httpsRequired(key: string): string {
+  return (
+    'this port uses TLS, because the Kafka clients do; use https:// in the URL. Behind a proxy that terminates TLS, set ' +
+    `${key}=PLAINTEXT on the brokers`
+  );
+}
+
+/**
+ * Creates an HTTPS server, or HTTP if `tls` is null. `handle` gets one request per connection at a time, in origin form. If the
+ * port has inherited its TLS, `handlePlain` gets the requests that arrive without it.
+ */
+export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle: Listener, handlePlain: Listener): Server {
+  const route: Listener = (request, response) =>
+    tls === null || request.socket instanceof TLSSocket ? handle(request, response) : handlePlain(request, response);
   const pipelining = new HttpPipelining();
   const inTurn =
     (respond: Listener): Listener =>
@@ -40,7 +55,7 @@ export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle:
     };
   // Handle a missing Host and an unknown Expect header here. By default Node rejects such requests itself, which would bypass the
   // limit on pipelined requests.
-  const server = newServer(tls, { ...options, requireHostHeader: false }, inTurn(handle));
+  const server = newServer(tls, { ...options, requireHostHeader: false }, inTurn(route));
   server.on(
     'checkExpectation',
     inTurn((_request, response) => response.writeHead(417).end()),
@@ -63,7 +78,14 @@ function newServer(tls: HttpTls | null, options: HttpOptions, listener: Listener
     },
     listener,
   );
-  paceHandshakes(server, handshakeTimeoutMs);
+  const httpStarters = server.listeners('secureConnection') as ((this: Server, socket: Socket) => void)[];
+  const servePlain = (socket: Socket): void => {
+    // As on a plain HTTP server, a client may close its sending side and still read the response.
+    socket.allowHalfOpen = true;
+    for (const start of httpStarters) start.call(server, socket);
+    paceReads(socket);
+  };
+  paceHandshakes(server, handshakeTimeoutMs, tls.isInherited ? servePlain : undefined);
   server.on('secureConnection', sliceWrites);
   tls.serve(server);
   return server;

@@ -67,6 +67,8 @@ export interface ControllerServiceOptions {
   /** Returns the ids of all voters and observers. */
   readonly followerIds: () => readonly NodeId[];
   readonly registeredProcess: (brokerId: NodeId) => RegisteredProcess | undefined;
+  /** Returns why this node must not register the broker, or null. */
+  readonly checkRegistration: (request: BrokerRegistrationRequest) => string | null;
   readonly withReachableHost: (request: BrokerRegistrationRequest) => Promise<BrokerRegistrationRequest>;
   readonly onError: (error: unknown, apiKey: number) => void;
 }
@@ -155,6 +157,8 @@ export class ControllerService {
     const sent = decodeBody(schemas.request, apiVersion, payload) as object;
     let body = apiKey === allocateNodeIdKey ? { takenIds: this.#options.followerIds() } : sent;
     if (apiKey === ApiKey.BrokerRegistration) {
+      const problem = this.#options.checkRegistration(sent as BrokerRegistrationRequest);
+      if (problem !== null) throw new ControllerError(ErrorCode.INVALID_REGISTRATION, problem);
       body = await this.#options.withReachableHost(sent as BrokerRegistrationRequest);
       await this.#beforeRegistration(sent as BrokerRegistrationRequest);
     }

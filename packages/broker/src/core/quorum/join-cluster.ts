@@ -21,6 +21,7 @@ import { addressText } from '../../runtime/config/endpoints.ts';
 import type { QuorumView } from '../../runtime/rpc/messages.ts';
 import type { RpcNetwork } from '../../runtime/rpc/rpc-network.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
+import { lacksBrokerLogin, OpenControllerListenerError } from '../security/broker-login.ts';
 import { pingNode } from './ping-node.ts';
 import { controllerApis } from './controller-apis.ts';
 import { callController } from './call-controller.ts';
@@ -62,6 +63,7 @@ export async function settleNode(config: BrokerConfig, options: JoinOptions): Pr
   if (config.view.list('controller.quorum.voters').length > 0) return await joinIfRunning(settled, options);
   if (settled.voters.length > 0 || firstMeta(config, options.fs) !== null) return { config: settled, view: null };
   if (await isOwnAddress(settled, options)) return { config: alone(settled), view: null };
+  if (lacksBrokerLogin(settled)) throw new OpenControllerListenerError(settled);
   const found = await findQuorum(settled, options);
   if (settled.clusterId !== null && settled.clusterId !== found.clusterId) {
     throw new Error(`the quorum at ${found.address} belongs to cluster ${found.clusterId}, but cluster.id=${settled.clusterId}`);

@@ -5,6 +5,7 @@ import { backupCapability, supportedFeatures, tierCapability } from '@jackdaw/me
 import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
 import { hasTier, type BrokerConfig } from '../../runtime/config/broker-config.ts';
 import type { BoundListener } from '../../runtime/config/bound-listener.ts';
+import { loginCapabilities } from '../security/broker-login.ts';
 import type { PreviousRun } from './last-registration.ts';
 
 export interface RegistrationInfo {
@@ -34,6 +35,7 @@ export function registrationOf(config: BrokerConfig, info: RegistrationInfo): Br
       ...supportedFeatures,
       ...(hasTier(config) ? [tierCapability] : []),
       ...(config.backup === null ? [] : [backupCapability]),
+      ...loginCapabilities(config),
     ],
     rack: config.rack,
     machine: config.machine,

@@ -8,7 +8,7 @@ import type { Server } from 'node:tls';
 import { setRepeating, type NodeId, type Timer } from '@jackdaw/base';
 import { subjectOf } from '@jackdaw/pki';
 import type { MetadataImage } from '@jackdaw/metadata';
-import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
+import { usesTls, type BrokerConfig, type HttpPortName } from '../../runtime/config/broker-config.ts';
 import type { ListenerConfig } from '../../runtime/config/network-config.ts';
 import type { Platform } from '../../runtime/platform/platform.ts';
 import { hostOf, type PeerDirectory } from '../../runtime/rpc/checked-peers.ts';
@@ -33,6 +33,8 @@ export const apiName = 'schema.registry';
 /** The TLS setup of an HTTPS port. */
 export interface HttpTls {
   readonly requiresClientCertificate: boolean;
+  /** True if the operator has not asked for TLS. Callers that still use plain HTTP then get a response without any names. */
+  readonly isInherited: boolean;
   /** Installs the current certificates on the server, and updates them when they are replaced. */
   serve(server: Server): void;
 }
@@ -71,9 +73,9 @@ export class BrokerSecurity {
     this.#log = log;
     this.#layers = config.view.layers;
     for (const { name, protocol } of config.listeners) if (protocol.endsWith('SSL')) this.#open(name);
-    const { view, admin, api } = config;
-    this.adminTls = admin !== null && view.string('admin.security.protocol') === 'SSL' ? this.#openHttp(adminName) : null;
-    this.apiTls = api !== null && view.string('schema.registry.security.protocol') === 'SSL' ? this.#openHttp(apiName) : null;
+    const { admin, api } = config;
+    this.adminTls = admin !== null && usesTls(config, adminName) ? this.#openHttp(adminName) : null;
+    this.apiTls = api !== null && usesTls(config, apiName) ? this.#openHttp(apiName) : null;
     this.links = linkSecurityOf(config, () => this.#open(config.controllerListener.name), log);
     for (const name of this.#contexts.keys()) this.#warnIfExpiring(name);
     if (this.#contexts.size > 0) this.#timers.push(setRepeating(platform.scheduler, refreshMs, () => this.#refresh()));
@@ -149,11 +151,14 @@ export class BrokerSecurity {
     for (const timer of this.#timers) timer.cancel();
   }
 
-  #openHttp(name: string): HttpTls {
+  #openHttp(name: HttpPortName): HttpTls {
     const settings = new ListenerSettings(this.#config.view, name);
-    const contexts = this.#open(name);
+    const inheritedFrom = this.#config.inheritedTls.get(name);
+    const contexts = this.#open(inheritedFrom ?? name);
+    const isInherited = inheritedFrom !== undefined;
     return {
-      requiresClientCertificate: settings.string('ssl.client.auth') === 'required',
+      requiresClientCertificate: !isInherited && settings.string('ssl.client.auth') === 'required',
+      isInherited,
       serve: (server) => contexts.serve(server),
     };
   }

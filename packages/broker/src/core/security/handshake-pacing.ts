@@ -17,6 +17,8 @@ import { connectionKey } from './trusted-connections.ts';
  * can sign.
  */
 export const maxHandshakesPerAddress = 256;
+/** The record type with which every TLS connection begins. */
+const tlsHandshakeByte = 0x16;
 
 /**
  * Makes the server start its TLS handshakes through the scheduler. Only the `connection` listeners that exist at this call are
@@ -24,8 +26,10 @@ export const maxHandshakesPerAddress = 256;
  *
  * `timeoutMs` limits the wait for a client's first byte. The server's own timeout starts with the handshake, so a client does not
  * time out while it is queued here.
+ *
+ * If `onPlain` is given, it takes over the connections that do not begin with a TLS handshake.
  */
-export function paceHandshakes(server: Server, timeoutMs: number): void {
+export function paceHandshakes(server: Server, timeoutMs: number, onPlain?: (socket: Socket) => void): void {
   const starters = server.listeners('connection') as ((this: Server, socket: Socket) => void)[];
   const slots = new FairSemaphore(Number.POSITIVE_INFINITY, { maxPerOwner: maxHandshakesPerAddress });
   const permits = new Map<string, Permit>();
@@ -58,8 +62,15 @@ export function paceHandshakes(server: Server, timeoutMs: number): void {
     socket.once('readable', () => {
       clearTimeout(timer);
       if (socket.readableLength === 0) socket.destroy();
+      else if (onPlain !== undefined && peekByte(socket) !== tlsHandshakeByte) onPlain(socket);
       else startInTurn(socket);
     });
   });
   server.on('secureConnection', (socket) => permits.get(connectionKey(socket))?.release());
+}
+
+function peekByte(socket: Socket): number | undefined {
+  const received = socket.read() as Buffer;
+  socket.unshift(received);
+  return received[0];
 }

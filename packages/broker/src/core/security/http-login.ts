@@ -4,14 +4,12 @@
  */
 import type { ConfigView } from '@jackdaw/metadata';
 import { authorizerSettingsOf } from '../../runtime/config/access-config.ts';
+import type { HttpPortName } from '../../runtime/config/broker-config.ts';
 import type { ListenerConfig } from '../../runtime/config/network-config.ts';
 import type { ScramMechanism } from './credentials.ts';
 import { ListenerSettings } from './listener-settings.ts';
 
 type Listener = Pick<ListenerConfig, 'name' | 'protocol'>;
-
-/** The prefix of an HTTP port's configs, which is also its listener name. */
-export type HttpPortName = 'admin' | 'schema.registry';
 
 export interface PasswordSources {
   /** The SASL listeners whose PLAIN and SCRAM users may log in. */
@@ -23,14 +21,31 @@ export interface PasswordSources {
 }
 
 export const passwordSourcesKey = 'jackdaw.http.password.sources';
+export const metricsPasswordKey = 'jackdaw.metrics.password';
 export const scramMechanisms: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 
 /** True if there is an authorizer, or if any client listener requires SASL or a client certificate. */
 export function isHttpLoginRequired(view: ConfigView, listeners: readonly Listener[]): boolean {
-  if (authorizerSettingsOf(view) !== null) return true;
-  return listeners.some(({ name, protocol }) => {
-    return protocol.startsWith('SASL') || (protocol === 'SSL' && requiresCertificate(view, name));
-  });
+  return authorizerSettingsOf(view) !== null || listeners.some((listener) => authenticatesClients(view, listener));
+}
+
+export function authenticatesClients(view: ConfigView, { name, protocol }: Listener): boolean {
+  return protocol.startsWith('SASL') || (protocol === 'SSL' && requiresCertificate(view, name));
+}
+
+/** An empty value counts as unset. */
+export function metricsPasswordOf(view: ConfigView): string | null {
+  const password = view.string(metricsPasswordKey);
+  return password === '' ? null : password;
+}
+
+/** Parses Basic credentials (RFC 7617), or returns null if the header has none. */
+export function basicLogin(authorization: string): { readonly user: string; readonly password: string } | null {
+  const [, encoded] = /^basic +([\w+/=-]+)$/i.exec(authorization) ?? [];
+  if (encoded === undefined) return null;
+  const text = Buffer.from(encoded, 'base64').toString();
+  const colon = text.indexOf(':');
+  return colon < 0 ? null : { user: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
 /** True if a Kafka listener or an HTTP port that uses TLS requires a client certificate. */

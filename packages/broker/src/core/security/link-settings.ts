@@ -116,18 +116,28 @@ function expectTrustedHere(identity: TlsIdentity, settings: ListenerSettings): v
 
 /** Returns the SASL login with which brokers authenticate each other. Throws SaslSettingError if there is none. */
 export function expectBrokerLogin(settings: ListenerSettings): BrokerLogin {
-  const mechanism = settings.string('sasl.mechanism.inter.broker.protocol')?.toUpperCase() ?? '';
-  const interBroker = new ListenerSettings(settings.view, settings.string('inter.broker.listener.name') ?? 'SASL_PLAINTEXT');
-  const names = mechanism === 'GSSAPI' ? ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] : [mechanism];
-  for (const one of [interBroker, settings]) {
-    for (const name of names) {
-      const login = brokerLoginOf(one, name);
-      if (login !== null) return login;
-    }
-  }
+  const login = findBrokerLogin(settings);
+  if (login !== null) return login;
   const problem =
     'SASL_PLAINTEXT between brokers requires a shared username and password; set them in the JAAS config of the ' +
     "inter-broker listener (with Bitnami's variables, in KAFKA_INTER_BROKER_USER and KAFKA_INTER_BROKER_PASSWORD), " +
     'or use SASL_SSL with certificates';
   throw new SaslSettingError('security.inter.broker.protocol', problem);
+}
+
+export function findBrokerLogin(settings: ListenerSettings): BrokerLogin | null {
+  const interBroker = new ListenerSettings(settings.view, settings.string('inter.broker.listener.name') ?? 'SASL_PLAINTEXT');
+  for (const one of [interBroker, settings]) {
+    for (const name of brokerMechanismsOf(settings)) {
+      const login = brokerLoginOf(one, name);
+      if (login !== null) return login;
+    }
+  }
+  return null;
+}
+
+/** Returns the mechanisms whose JAAS config may hold the brokers' login, in order of preference. */
+export function brokerMechanismsOf(settings: ListenerSettings): string[] {
+  const mechanism = settings.string('sasl.mechanism.inter.broker.protocol')?.toUpperCase() ?? '';
+  return mechanism === 'GSSAPI' ? ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] : [mechanism];
 }

@@ -3,16 +3,19 @@
  * cluster that is only partly secured. A config that asks for security must never start a broker without it.
  */
 import { groupPrincipalPrefix, superUsersOf, type ConfigView } from '@jackdaw/metadata';
+import { brokerLoginRemedy, isControllerListenerOpen, lacksBrokerLogin, openListenerProblem } from './broker-login.ts';
 import { certificateWarnings, chainsToTrustStore } from './certificate-rules.ts';
 import {
   acceptsCertificates,
   isHttpLoginRequired,
+  metricsPasswordKey,
+  metricsPasswordOf,
   passwordSourcesKey,
   passwordSourcesOf,
   scramMechanisms,
-  type HttpPortName,
   type PasswordSources,
 } from './http-login.ts';
+import { httpPortNames, inheritedTlsOf, takesRemoteCredentials } from './http-tls.ts';
 import { alternativeNameWarning, expectBrokerLogin, expectUsable, notTrustedHere } from './link-settings.ts';
 import { ListenerSettings } from './listener-settings.ts';
 import { principalMapping } from './principal-mapping.ts';
@@ -32,11 +35,13 @@ import { TlsContexts } from './tls-contexts.ts';
 import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';
 import { chooseListenerRemedy } from './token-login.ts';
 import type { ConfigDiagnostics } from '../../runtime/config/diagnostics.ts';
-import { apiHostOf } from '../../runtime/config/broker-config.ts';
-import { isLoopbackHost } from '../../runtime/config/endpoints.ts';
+import type { HttpPortName } from '../../runtime/config/broker-config.ts';
 import type { NetworkConfig } from '../../runtime/config/network-config.ts';
 
-export function checkSecurity(view: ConfigView, network: NetworkConfig, diagnostics: ConfigDiagnostics): void {
+/** Guesses are not throttled, so the metrics password must be long. */
+const minMetricsPasswordLength = 16;
+
+export function checkSecurity(view: ConfigView, nodeId: number, network: NetworkConfig, diagnostics: ConfigDiagnostics): void {
   const certificates = new CertificateChecks(diagnostics);
   for (const { name, protocol, advertised } of network.listeners) {
     const settings = new ListenerSettings(view, name);
@@ -56,11 +61,11 @@ export function checkSecurity(view: ConfigView, network: NetworkConfig, diagnost
     });
   }
   if (linkProtection === 'login') reportingErrors(diagnostics, () => void expectBrokerLogin(links));
-  if (view.number('admin.port') >= 0 && view.string('admin.security.protocol') === 'SSL') {
-    reportingErrors(diagnostics, () => void certificates.check(new ListenerSettings(view, 'admin'), null));
-  }
-  if (view.number('schema.registry.port') >= 0 && view.string('schema.registry.security.protocol') === 'SSL') {
-    reportingErrors(diagnostics, () => void certificates.check(new ListenerSettings(view, 'schema.registry'), null));
+  const inheritedTls = inheritedTlsOf(view, network.listeners);
+  for (const port of httpPortNames) {
+    const hasOwnCertificate = view.string(`${port}.security.protocol`) === 'SSL' || inheritedTls.get(port) === port;
+    if (view.number(`${port}.port`) >= 0 && hasOwnCertificate)
+      reportingErrors(diagnostics, () => void certificates.check(new ListenerSettings(view, port), null));
   }
   certificates.report();
   checkPasswordSources(view, network, diagnostics);
@@ -70,7 +75,9 @@ export function checkSecurity(view: ConfigView, network: NetworkConfig, diagnost
     checkProviders(view, network, diagnostics);
     reportingErrors(diagnostics, () => checkSignOn(view, network.listeners, diagnostics));
   }
-  checkHalfSecured(view, network, diagnostics);
+  checkHttpEncryption(view, network, diagnostics);
+  checkMetricsPassword(view, diagnostics);
+  reportingErrors(diagnostics, () => checkControllerListener(view, nodeId, network, diagnostics));
 }
 
 /** Collects certificate warnings, so that a problem in a certificate shared by several listeners is reported once. */
@@ -219,30 +226,41 @@ function checkPasswordSources(view: ConfigView, { listeners }: NetworkConfig, di
   }
 }
 
-/** Warns about an HTTP port that accepts no logins, or on which passwords cross the network without TLS. */
+/** Warns about an HTTP port that accepts no logins. */
 function checkHttpLogins(view: ConfigView, { listeners }: NetworkConfig, diagnostics: ConfigDiagnostics): void {
   if (listeners.length === 0 || !isHttpLoginRequired(view, listeners)) return;
-  const isExposed = (port: HttpPortName, host: string): boolean =>
-    view.string(`${port}.security.protocol`) !== 'SSL' && !isLoopbackHost(host);
-  if (view.number('admin.port') >= 0 && view.string('jackdaw.console') !== 'off') {
-    const host = view.string('admin.host') ?? '';
-    if (!hasLogins(view, listeners, 'admin')) diagnostics.warn(noLoginsWarning('the console', 'admin'));
-    else if (isExposed('admin', host)) {
+  if (view.number('admin.port') >= 0 && view.string('jackdaw.console') !== 'off' && !hasLogins(view, listeners, 'admin'))
+    diagnostics.warn(noLoginsWarning('the console', 'admin'));
+  if (view.number('schema.registry.port') >= 0 && !hasLogins(view, listeners, 'schema.registry'))
+    diagnostics.warn(noLoginsWarning('schema.registry.port', 'schema.registry'));
+}
+
+/**
+ * Warns about an HTTP port on which passwords cross the network without TLS. That happens only if the operator has asked for it,
+ * or if no client listener has a certificate that the port could use.
+ */
+function checkHttpEncryption(view: ConfigView, { listeners }: NetworkConfig, diagnostics: ConfigDiagnostics): void {
+  const inheritedTls = inheritedTlsOf(view, listeners);
+  for (const port of httpPortNames) {
+    const key = `${port}.security.protocol` as const;
+    if (inheritedTls.has(port)) {
+      const clientAuthKey = `listener.name.${port}.ssl.client.auth`;
+      if (new ListenerSettings(view, port).prefixedText('ssl.client.auth') === 'required')
+        diagnostics.error(key, `${clientAuthKey}=required applies only if this is set to SSL; set it, or remove that key`);
+    } else if (view.string(key) !== 'SSL' && takesRemoteCredentials(view, listeners, port)) {
       diagnostics.warn(
-        `admin.host=${host} serves the console to other machines without TLS: anyone who can intercept network traffic ` +
-          "can read its users' passwords; set admin.security.protocol=SSL, admin.host=127.0.0.1 or jackdaw.console=off",
+        `${port}.port takes passwords from other machines without TLS: anyone who can intercept network traffic can read ` +
+          `them; unless a proxy terminates TLS, set ${key}=SSL or ${port}.host=127.0.0.1`,
       );
     }
   }
-  if (view.number('schema.registry.port') < 0) return;
-  if (!hasLogins(view, listeners, 'schema.registry'))
-    diagnostics.warn(noLoginsWarning('schema.registry.port', 'schema.registry'));
-  else if (isExposed('schema.registry', apiHostOf(view, listeners))) {
-    diagnostics.warn(
-      'schema.registry.port is served to other machines without TLS: anyone who can intercept network traffic can read ' +
-        "its users' passwords; set schema.registry.security.protocol=SSL or schema.registry.host=127.0.0.1",
-    );
-  }
+}
+
+function checkMetricsPassword(view: ConfigView, diagnostics: ConfigDiagnostics): void {
+  const password = metricsPasswordOf(view);
+  if (password === null || password.length >= minMetricsPasswordLength) return;
+  const problem = `it has ${password.length} characters, but needs at least ${minMetricsPasswordLength}`;
+  diagnostics.error(metricsPasswordKey, `${problem}; generate one with: openssl rand -hex 16`);
 }
 
 function hasLogins(view: ConfigView, listeners: NetworkConfig['listeners'], port: HttpPortName): boolean {
@@ -261,27 +279,43 @@ function noLoginsWarning(subject: string, port: HttpPortName): string {
   );
 }
 
-/** Detects a config in which clients must authenticate but anyone can impersonate a broker on the controller listener. */
-function checkHalfSecured(view: ConfigView, network: NetworkConfig, diagnostics: ConfigDiagnostics): void {
-  const { listeners, controllerListener, linkProtection } = network;
-  const secured = listeners.find(({ protocol }) => protocol !== 'PLAINTEXT');
-  if (secured === undefined || linkProtection !== 'none' || isLoopbackHost(controllerListener.host)) return;
-  const { name, port } = controllerListener;
-  const open = `inter-broker traffic on ${name}, port ${port}, is unauthenticated and unencrypted`;
-  const isExplicit =
-    view.isSet('security.inter.broker.protocol') ||
-    view.isSet('inter.broker.listener.name') ||
-    (view.isSet('listener.security.protocol.map') &&
-      (view.string('listener.security.protocol.map') ?? '').toUpperCase().includes(`${name}:`));
-  if (isExplicit) {
-    diagnostics.warn(
-      `listener ${secured.name} is secured, but ${open}: anyone who can reach that port can read and modify all data`,
-    );
+/** Detects a controller listener that is less protected than the client listeners. */
+function checkControllerListener(view: ConfigView, nodeId: number, network: NetworkConfig, diagnostics: ConfigDiagnostics): void {
+  const config = { view, ...network };
+  if (!isControllerListenerOpen(config)) return;
+  const isAlone = mayBeAlone(view, nodeId, network);
+  if (lacksBrokerLogin(config)) {
+    const [problem, remedy] = [openListenerProblem(config), brokerLoginRemedy(config)];
+    if (isAlone) diagnostics.warn(`this broker admits no other node, because ${problem}. To form a larger cluster, ${remedy}`);
+    else diagnostics.error('listener.security.protocol.map', `${problem}; ${remedy}`);
     return;
   }
+  // Anonymous clients have full access anyway, so only encryption is at stake. An explicit PLAINTEXT gives that up.
+  const secured = network.listeners.find(({ protocol }) => protocol !== 'PLAINTEXT');
+  const { name, port } = network.controllerListener;
+  if (secured === undefined || isAlone || hasExplicitLinkProtocol(view, name)) return;
   diagnostics.error(
     'security.inter.broker.protocol',
-    `listener ${secured.name} is secured, but ${open}; set this to SSL (with certificates), or to PLAINTEXT if only ` +
-      'brokers can reach that port',
+    `listener ${secured.name} is secured, but inter-broker traffic on ${name}, port ${port}, is unauthenticated and ` +
+      'unencrypted; set this to SSL (with certificates), or to PLAINTEXT if only brokers can reach that port',
+  );
+}
+
+/** True if the config names no other node. A single bootstrap server with this node's port may be the node itself. */
+function mayBeAlone(view: ConfigView, nodeId: number, network: NetworkConfig): boolean {
+  const { listeners, voters, bootstrapServers, controllerListener } = network;
+  if (listeners.length === 0 || !view.list('process.roles').includes('controller')) return false;
+  const hasOtherServers = bootstrapServers.some(
+    (address, index) => index > 0 || !address.endsWith(`:${controllerListener.port}`),
+  );
+  return !hasOtherServers && voters.every(({ id }) => id === nodeId);
+}
+
+function hasExplicitLinkProtocol(view: ConfigView, controllerListenerName: string): boolean {
+  const map = view.isSet('listener.security.protocol.map') ? (view.string('listener.security.protocol.map') ?? '') : '';
+  return (
+    view.isSet('security.inter.broker.protocol') ||
+    view.isSet('inter.broker.listener.name') ||
+    map.toUpperCase().includes(`${controllerListenerName}:`)
   );
 }

@@ -13,6 +13,11 @@ import type { VoterConfig } from './endpoints.ts';
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal' | 'silent';
 export type LogFormat = 'auto' | 'json' | 'pretty';
 
+/** The prefix of an HTTP port's configs, which is also its listener name. */
+export type HttpPortName = 'admin' | 'schema.registry';
+/** The HTTP ports that use TLS because a client listener does, each with the listener whose certificate it presents. */
+export type InheritedTls = ReadonlyMap<HttpPortName, string>;
+
 export interface BrokerConfig {
   readonly nodeId: number;
   readonly roles: { readonly broker: boolean; readonly controller: boolean };
@@ -56,6 +61,7 @@ export interface BrokerConfig {
   readonly consolePort: number | null;
   /** The schema registry's address, or null if it is disabled. */
   readonly api: { readonly host: string; readonly port: number } | null;
+  readonly inheritedTls: InheritedTls;
   readonly log: {
     readonly level: LogLevel;
     readonly format: LogFormat;
@@ -72,6 +78,7 @@ export interface BrokerConfigParts {
   readonly roles: { readonly broker: boolean; readonly controller: boolean };
   readonly hostname: string;
   readonly network: NetworkConfig;
+  readonly inheritedTls: InheritedTls;
   /** Absolute paths. */
   readonly logDirs: readonly string[];
   readonly metadataLogDir: string;
@@ -86,6 +93,7 @@ export function brokerConfigOf({
   roles,
   hostname,
   network,
+  inheritedTls,
   logDirs,
   metadataLogDir,
   store,
@@ -112,6 +120,7 @@ export function brokerConfigOf({
     admin: adminPort < 0 ? null : { host: view.string('admin.host') ?? '', port: adminPort },
     consolePort: consolePort < 0 || adminPort < 0 || !roles.broker ? null : consolePort,
     api: apiPort < 0 || !roles.broker ? null : { host: apiHostOf(view, network.listeners), port: apiPort },
+    inheritedTls,
     log: { level: view.string('log.level') as LogLevel, format: view.string('log.format') as LogFormat },
     metricsPerPartition: view.string('metrics.per.partition') as 'auto' | 'on' | 'off',
     view,
@@ -123,6 +132,10 @@ export function apiHostOf(view: ConfigView, listeners: readonly Pick<ListenerCon
   const host = view.string('schema.registry.host') ?? listeners[0]?.host ?? '';
   // Use the IPv4 loopback address, because `localhost` may resolve to ::1 only, and an HTTP server binds a single address.
   return host === 'localhost' ? '127.0.0.1' : host;
+}
+
+export function usesTls({ view, inheritedTls }: Pick<BrokerConfig, 'view' | 'inheritedTls'>, port: HttpPortName): boolean {
+  return inheritedTls.has(port) || view.string(`${port}.security.protocol`) === 'SSL';
 }
 
 /** Whether this broker can serve tiered topics. */

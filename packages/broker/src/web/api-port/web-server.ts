@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { limitTable, type Timers } from '@jackdaw/base';
 import { bodyTimeoutMs, writeJson } from '@jackdaw/http';
 import type { HttpConnections } from '../../core/net/http-connections.ts';
-import { closed, listening, newHttpServer } from '../../core/net/http-port.ts';
+import { closed, httpsRequired, listening, newHttpServer } from '../../core/net/http-port.ts';
 import type { HttpTls } from '../../core/security/broker-security.ts';
 import type { Cors } from './cors.ts';
 import { RequestCounts, type HttpRequestStats } from './request-counts.ts';
@@ -77,6 +77,11 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
         options.onError(error);
         response.destroy();
       });
+    },
+    (request, response) => {
+      counts.watch('none', response);
+      response.shouldKeepAlive = false;
+      sendError(request, response, { status: 400, message: httpsRequired('schema.registry.security.protocol') });
     },
   );
   server.on('connection', (socket) => {

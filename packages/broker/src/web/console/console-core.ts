@@ -7,6 +7,7 @@
 import { limitTable, setRepeating, type Timer } from '@jackdaw/base';
 import { Console, HistoryRing, historyStepMs, type HealthSurveys } from '@jackdaw/console';
 import { LargeBatches } from '@jackdaw/http';
+import { usesTls } from '../../runtime/config/broker-config.ts';
 import { addressText } from '../../runtime/config/endpoints.ts';
 import { rpcAddressOf } from '../../core/quorum/rpc-address.ts';
 import type { ClientListeners } from '../../core/net/client-listeners.ts';
@@ -193,11 +194,12 @@ export class ConsoleCore {
   }
 
   #url(): string {
-    const { admin, view, listeners } = this.#options.services.config;
+    const { config } = this.#options.services;
+    const { admin, view, listeners } = config;
     if (this.#adminPort === 0 || admin === null) return '';
     const isEverywhere = ['', '0.0.0.0', '::'].includes(admin.host);
     const host = isEverywhere ? (listeners[0]?.advertised?.host ?? 'localhost') : admin.host;
-    const protocol = view.string('admin.security.protocol') === 'SSL' ? 'https' : 'http';
+    const protocol = usesTls(config, 'admin') ? 'https' : 'http';
     return view.string('jackdaw.console.url') ?? `${protocol}://${addressText({ host, port: this.#adminPort })}/`;
   }
 

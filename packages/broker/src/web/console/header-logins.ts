@@ -9,6 +9,7 @@ import type { IncomingMessage } from 'node:http';
 import { LruMap, type Clock, type Ledger, type Timers } from '@jackdaw/base';
 import type { ConsoleUser } from '@jackdaw/console';
 import { ApiError, onClosed, type Exchange, type HttpUser } from '@jackdaw/http';
+import { basicLogin } from '../../core/security/http-login.ts';
 import type { ConsoleLogins } from './console-logins.ts';
 import { loginCheckRunner, type LoginCheckRunner } from './login-checks.ts';
 
@@ -135,13 +136,4 @@ export class HeaderLogins {
   #remember(key: string, login: Login): void {
     this.#known.set(key, { ...login, untilMs: Math.min(login.expiresMs, this.#options.clock.monotonicMs() + loginCacheMs) });
   }
-}
-
-/** Parses Basic credentials (RFC 7617), or returns null if the header has none. */
-function basicLogin(authorization: string): { readonly user: string; readonly password: string } | null {
-  const [, encoded] = /^basic +([\w+/=-]+)$/i.exec(authorization) ?? [];
-  if (encoded === undefined) return null;
-  const text = Buffer.from(encoded, 'base64').toString();
-  const colon = text.indexOf(':');
-  return colon < 0 ? null : { user: text.slice(0, colon), password: text.slice(colon + 1) };
 }

@@ -13,8 +13,10 @@ import { during, limitTable, settleWork, type Ledger } from '@jackdaw/base';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { HttpConnections } from '../../core/net/http-connections.ts';
-import { closed, listening, newHttpServer } from '../../core/net/http-port.ts';
+import { closed, httpsRequired, listening, newHttpServer } from '../../core/net/http-port.ts';
 import type { HttpTls } from '../../core/security/broker-security.ts';
+import { pageFor } from './hidden-names.ts';
+import type { NameAccess } from './name-access.ts';
 import { bytesOf, type PagePiece } from './page-stream.ts';
 import type { RequestFilter } from './public-requests.ts';
 
@@ -46,6 +48,8 @@ export interface AdminServerOptions {
    * returns 404, and a health check returns only its status.
    */
   readonly isPublic?: RequestFilter;
+  /** A caller that must not see names gets only the other metrics, and only the status of a health check. */
+  readonly nameAccess?: NameAccess;
   /** Called with what a handler threw; the client gets status 500. */
   readonly onError: (error: unknown) => void;
 }
@@ -92,17 +96,18 @@ const noPublicMetrics =
 interface Reply {
   readonly status: number;
   readonly contentType: string;
-  readonly body: string | PagePiece;
+  readonly body: string | AsyncIterable<Buffer>;
 }
 
-type Route = (options: AdminServerOptions) => Promise<Reply> | Reply;
+/** `hiddenBecause` is null if the caller may see names. */
+type Route = (options: AdminServerOptions, hiddenBecause: string | null) => Promise<Reply> | Reply;
 
 export const routes: ReadonlyMap<string, Route> = new Map<string, Route>([
-  ['/metrics', async ({ metrics }) => ({ status: 200, contentType: metrics.contentType, body: await metrics.page() })],
+  ['/metrics', metricsReply],
   ['/health/live', () => json(200, { status: 'ok' })],
-  ['/health/ready', async ({ isReady }) => healthReply(await isReady())],
-  ['/health/started', async ({ isStarted }) => healthReply(await isStarted())],
-  ['/health/settled', async ({ isSettled }) => healthReply(await isSettled())],
+  ['/health/ready', async ({ isReady }, hiddenBecause) => healthReply(await isReady(), hiddenBecause)],
+  ['/health/started', async ({ isStarted }, hiddenBecause) => healthReply(await isStarted(), hiddenBecause)],
+  ['/health/settled', async ({ isSettled }, hiddenBecause) => healthReply(await isSettled(), hiddenBecause)],
 ]);
 
 /** Starts the server. Rejects with the system error if the address is in use. */
@@ -124,6 +129,13 @@ export function newAdminServer(options: AdminServerOptions): Server {
     application,
     connections: new HttpConnections(application.maxConnections),
   }));
+  const plainOptions: AdminServerOptions = { ...options, nameAccess: () => 'use HTTPS' };
+  const watch = (handling: Promise<void>, response: ServerResponse): void => {
+    handling.catch((error: unknown) => {
+      options.onError(error);
+      response.destroy();
+    });
+  };
   const server = newHttpServer(
     options.tls ?? null,
     {
@@ -141,16 +153,27 @@ export function newAdminServer(options: AdminServerOptions): Server {
         target === undefined
           ? during(workOf(request), () => handleRequest(options, request, response))
           : handOver(target, probes, request, response);
-      handling.catch((error: unknown) => {
-        options.onError(error);
-        response.destroy();
-      });
+      watch(handling, response);
+    },
+    (request, response) => {
+      if (isMachinePath(request))
+        watch(
+          during(workOf(request), () => handleRequest(plainOptions, request, response)),
+          response,
+        );
+      else rejectPlain(response);
     },
   );
   server.on('connection', (socket) => {
     if (!probes.tryAdd(socket)) socket.destroy();
   });
   return server;
+}
+
+function rejectPlain(response: ServerResponse): void {
+  response.shouldKeepAlive = false;
+  const { status, contentType, body } = json(400, { error: httpsRequired('admin.security.protocol') });
+  response.writeHead(status, { 'content-type': contentType }).end(body);
 }
 
 async function handOver(
@@ -215,9 +238,9 @@ async function handleRequest(options: AdminServerOptions, request: IncomingMessa
  * Streams the page with backpressure. A scraper that disconnects is not a broker error. `pipeline` would reject in that case too,
  * with a code that depends on the moment and on Node's version.
  */
-async function sendPage(response: ServerResponse, page: PagePiece): Promise<void> {
+async function sendPage(response: ServerResponse, page: AsyncIterable<Buffer>): Promise<void> {
   response.setTimeout(stuckMs, () => response.destroy());
-  for await (const bytes of bytesOf(page)) {
+  for await (const bytes of page) {
     if (response.destroyed) return;
     if (!response.write(bytes)) await drainedOrClosed(response);
   }
@@ -245,8 +268,7 @@ async function replyTo(options: AdminServerOptions, request: IncomingMessage): P
   if (route === undefined) return json(404, { error: 'not found', paths });
   if (!paths.includes(path)) return json(404, { error: noPublicMetrics, paths });
   try {
-    const reply = await route(options);
-    return isPublic ? json(reply.status, { status: reply.status === 200 ? 'ok' : 'unavailable' }) : reply;
+    return await route(options, isPublic ? noPublicMetrics : (options.nameAccess?.(request) ?? null));
   } catch (error) {
     options.onError(error);
     return json(500, { error: "internal error; see the broker's log" });
@@ -257,7 +279,12 @@ function hasBody(request: IncomingMessage): boolean {
   return request.headers['transfer-encoding'] !== undefined || Number(request.headers['content-length'] ?? 0) > 0;
 }
 
-function healthReply({ isOk, reasons, warnings = [] }: HealthReport): Reply {
+async function metricsReply({ metrics }: AdminServerOptions, hiddenBecause: string | null): Promise<Reply> {
+  return { status: 200, contentType: metrics.contentType, body: pageFor(bytesOf(await metrics.page()), hiddenBecause) };
+}
+
+function healthReply({ isOk, reasons, warnings = [] }: HealthReport, hiddenBecause: string | null): Reply {
+  if (hiddenBecause !== null) return isOk ? json(200, { status: 'ok' }) : json(503, { status: 'unavailable' });
   const more = warnings.length === 0 ? {} : { warnings };
   return isOk ? json(200, { status: 'ok', ...more }) : json(503, { status: 'unavailable', reasons, ...more });
 }

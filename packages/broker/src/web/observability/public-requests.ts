@@ -26,7 +26,11 @@ export function publicRequests({ view, listeners, admin }: Pick<BrokerConfig, 'v
       .flatMap((origin) => (URL.canParse(origin) ? [new URL(origin)] : []))
       .filter(({ hostname }) => hostname.replace(/\.$/, '') === url.hostname);
     // A proxy routes by the name alone. Without one, another port means that the client has connected to this machine directly.
-    if (proxyHeaders.some((name) => name in headers)) return hosts.length > 0;
+    if (isProxied({ headers })) return hosts.length > 0;
     return !mayBeDirect && hosts.some(({ port }) => port === url.port);
   };
+}
+
+export function isProxied({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
+  return proxyHeaders.some((name) => name in headers);
 }

@@ -23,7 +23,7 @@ async function started(context: TestContext, handle: RequestListener = (_request
       return new target(socket);
     },
   });
-  const server = newHttpServer(null, { IncomingMessage: counted }, handle);
+  const server = newHttpServer(null, { IncomingMessage: counted }, handle, handle);
   await listening(server, { host: '127.0.0.1', port: 0 });
   context.after(() => closed(server));
   /** Sends the requests on one connection, and returns the statuses that arrive before it closes. */

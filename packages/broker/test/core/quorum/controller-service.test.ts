@@ -50,6 +50,7 @@ function serviceWith(pingResults: readonly PingResult[], options: { isActive?: (
     liveBrokers: () => [1, 2],
     voterAddresses: () => new Map(),
     registeredProcess: () => ({ address: 'host:1', incarnationId: 'two', brokerEpoch: 7, logDirs: [ownDisk] }),
+    checkRegistration: () => null,
     withReachableHost: (request) => Promise.resolve(request),
     onError: (error) => assert.fail(String(error)),
   });

@@ -18,6 +18,9 @@ export const days = (from: number, to: number): { notBefore: Date; notAfter: Dat
 export const authority = issueCertificate({ commonName: 'authority', usage: 'authority', ...days(0, 100) });
 export const loopback = ['localhost', '127.0.0.1'];
 
+/** Short for 127.0.0.1. The config checks do not recognize it, so they treat it as a host that other machines can reach. */
+export const reachableHost = '127.1';
+
 export function certificateOf(name: string, hosts: readonly string[] = [], signer = authority): IssuedCertificate {
   return issueCertificate({ commonName: name, hosts, usage: hosts.length === 0 ? 'client' : 'both', ...days(0, 90) }, signer);
 }
@@ -39,6 +42,13 @@ export interface Secured {
 
 /** Starts a broker that stops when the test ends. Rejects with the validation errors if its config is invalid. */
 export async function startSecured(context: TestContext, settings: Readonly<Record<string, string>>): Promise<Secured> {
+  const secured = await launchSecured(context, settings);
+  await secured.broker.whenReady;
+  return secured;
+}
+
+/** Like `startSecured`, but does not wait until the broker is ready. */
+export async function launchSecured(context: TestContext, settings: Readonly<Record<string, string>>): Promise<Secured> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-secured-'));
   const sets = { 'admin.port': '-1', 'log.dirs': directory, 'offsets.topic.num.partitions': '1', ...settings };
   const loaded = loadConfig({ env: {}, sets: Object.entries(sets).map(([key, value]) => `${key}=${value}`) });
@@ -54,7 +64,8 @@ export async function startSecured(context: TestContext, settings: Readonly<Reco
     await broker.kill();
     rmSync(directory, { recursive: true, force: true });
   });
-  await broker.whenReady;
+  // A broker that is stopped before it is ready rejects this promise.
+  broker.whenReady.catch(() => undefined);
   const lines = (text: string): string[] => log.split('\n').filter((line) => line.includes(text));
   return { broker, bootstrapServers: `127.0.0.1:${broker.port}`, lines };
 }

@@ -45,7 +45,7 @@ test('a compose environment for the Apache image, with a JAAS file, is accepted'
     ['admin', 'a'],
     ['alice', 'b'],
   ]);
-  assert.match(loaded.warnings.join('\n'), /traffic on CONTROLLER, port \d+, is unauthenticated/);
+  assert.match(loaded.warnings.join('\n'), /this broker admits no other node/);
 });
 
 test('listener- and mechanism-prefixed keys override general ones, also as variables', () => {
@@ -91,7 +91,12 @@ test('an invalid security config fails startup with a remedy', () => {
     [{ 'listener.name.x.ssl.keystor.location': 'a' }, /did you mean listener\.name\.x\.ssl\.keystore\.location\?/],
     [{ 'listener.name.x.ssl.client.auth': 'maybe' }, /listener\.name\.x\.ssl\.client\.auth=maybe/],
     [
-      { ...tls, listeners: 'SSL://:9092', 'advertised.listeners': 'SSL://h:9092' },
+      {
+        ...tls,
+        listeners: 'SSL://:9092',
+        'advertised.listeners': 'SSL://h:9092',
+        'controller.quorum.bootstrap.servers': 'other:9093',
+      },
       /inter-broker traffic on .* is unauthenticated/,
     ],
   ];
@@ -118,19 +123,21 @@ test('a console that exposes plaintext passwords to the network causes a startup
   const scram = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="a" password="b";';
   const sasl = { listeners: 'SASL_SSL://127.0.0.1:9092', 'sasl.enabled.mechanisms': 'SCRAM-SHA-256', 'sasl.jaas.config': scram };
   const open = { ...tls, ...sasl, 'security.inter.broker.protocol': 'SSL', 'admin.host': '0.0.0.0' };
+  const plainHttp = { ...open, 'admin.security.protocol': 'PLAINTEXT' };
   const warnsWith = (settings: Record<string, string>): boolean => {
     const loaded = load(settings);
     assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join());
-    return loaded.warnings.some((warning) => /^admin\.host=.* can read its users' passwords; set admin\.security/.test(warning));
+    return loaded.warnings.some((warning) => /^admin\.port takes passwords .* set admin\.security/.test(warning));
   };
-  assert.equal(warnsWith(open), true);
-  assert.equal(warnsWith({ ...open, 'admin.host': '' }), true);
+  assert.equal(warnsWith(plainHttp), true);
+  assert.equal(warnsWith({ ...plainHttp, 'admin.host': '' }), true);
   assert.equal(warnsWith({ 'admin.host': '0.0.0.0', 'authorizer.class.name': 'StandardAuthorizer' }), true);
   const quiet = [
-    { ...open, 'admin.host': '127.0.0.1' },
+    open,
+    { ...plainHttp, 'admin.host': '127.0.0.1' },
     { ...open, 'admin.security.protocol': 'SSL' },
-    { ...open, 'jackdaw.console': 'off' },
-    { ...open, 'admin.port': '-1' },
+    { ...plainHttp, 'jackdaw.console': 'off' },
+    { ...plainHttp, 'admin.port': '-1' },
     { 'admin.host': '0.0.0.0' },
   ];
   for (const settings of quiet) assert.equal(warnsWith(settings), false, JSON.stringify(Object.keys(settings)));

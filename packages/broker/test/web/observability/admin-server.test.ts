@@ -68,6 +68,17 @@ function send(server: AdminServer, path: string, options: RequestOptions = {}): 
   });
 }
 
+/** Returns what follows the gauge with which the server begins every page. */
+function pageIn({ body }: TestResponse): string | undefined {
+  return body.split('\njackdaw_metrics_names_hidden 0\n')[1];
+}
+
+test('a caller that must not see names gets only the status of a health check', async (context) => {
+  const isReady = () => ({ isOk: false, reasons: ['topic a'], warnings: ['topic b'] });
+  const { status, body } = await send(await start(context, { isReady, nameAccess: () => 'log in' }), '/health/ready');
+  assert.deepEqual([status, JSON.parse(body)], [503, { status: 'unavailable' }]);
+});
+
 test('a scraper that gives up before the page is ready causes no error', async (context) => {
   const errors: unknown[] = [];
   let scrapes = 0;
@@ -83,7 +94,7 @@ test('a scraper that gives up before the page is ready causes no error', async (
   const scraper = connect(server.port, server.host);
   scraper.write('GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n');
   await until('the page is prepared', () => isPrepared);
-  assert.equal((await send(server, '/metrics')).body, 'a 2\n');
+  assert.equal(pageIn(await send(server, '/metrics')), 'a 2\n');
   assert.deepEqual(errors, []);
 });
 
@@ -103,7 +114,7 @@ test('the server binds a free port and serves /metrics with its content type', a
   const result = await send(server, '/metrics?x=1');
   assert.equal(result.status, 200);
   assert.equal(result.headers['content-type'], 'text/plain; version=0.0.4');
-  assert.equal(result.body, 'a 1\n');
+  assert.equal(pageIn(result), 'a 1\n');
 });
 
 test('HEAD has the headers of GET and no body', async (context) => {
@@ -152,7 +163,7 @@ test('each application handles its own paths and has its own connection limit', 
   });
   assert.equal((await send(server, '/schemas/1')).body, 'schemas');
   assert.equal((await send(server, '/topics')).body, 'page');
-  assert.equal((await send(server, '/metrics')).body, 'a 1\n');
+  assert.equal(pageIn(await send(server, '/metrics')), 'a 1\n');
   const rejected = await send(server, '/subjects');
   assert.equal(rejected.status, 503);
   assert.match(rejected.body, /the application of subjects has reached its limit of 0 connections/);
@@ -218,7 +229,7 @@ test('a long page is generated with backpressure, and a slow reader blocks no ot
   // The socket buffers hold far less than the whole page.
   assert.ok(written < partCount, 'the whole page was made for a client that reads nothing');
   const whole = await send(server, '/metrics');
-  assert.equal(whole.body.length, partCount * 64 * 1024);
+  assert.equal(pageIn(whole)?.length, partCount * 64 * 1024);
 });
 
 test('a broker whose default admin port is in use picks a nearby one', async (context) => {

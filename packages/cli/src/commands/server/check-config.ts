@@ -6,7 +6,7 @@ import type { BrokerConfig, UpgradeCheck } from '@jackdaw/broker';
 import { minJackdawLevel } from '@jackdaw/metadata';
 import { fromBroker } from '../../broker-package.ts';
 import { defineCommand, type Command } from '../../command.ts';
-import { CommandError } from '../../failure.ts';
+import { CommandError, exitCodes } from '../../failure.ts';
 import { loadServerConfig, serverOptions } from '../../server-config.ts';
 import { brokersOption } from '../../server/broker-count.ts';
 import { planUnit, type PlannedBroker } from '../../server/unit-plan.ts';
@@ -36,15 +36,17 @@ export const command: Command = defineCommand({
     const warnings = [...loaded.warnings, ...(plan?.warnings ?? []).map((warning) => context.out.expandCommands(warning))];
     const brokers = plan?.brokers.map(summaryOf);
     const store = describeStore(loaded.config);
+    const https = describeInheritedTls(loaded.config);
     const subject = brokers === undefined ? `broker ${nodeId}` : `${brokers.length} broker(s)`;
     const upgrade = await (await fromBroker('checkUpgrade'))(plan?.brokers[0]?.config ?? loaded.config);
     expectNoUpgradeStep(upgrade);
     const cluster = upgrade.kind === 'unknown' ? `not checked, because ${upgrade.reason}` : 'this release can join it';
     await context.out.sheet({
-      data: { ok: true, nodeId, clusterId, logDirs, warnings, cluster, ...(brokers !== undefined && { brokers }) },
+      data: { ok: true, nodeId, clusterId, logDirs, warnings, https, cluster, ...(brokers !== undefined && { brokers }) },
       name: String(nodeId),
       lines: (paint) => [
         ...warnings.map((warning) => `${paint('warn', 'warning:')} ${warning}`),
+        ...https.map((line) => `https: ${line}`),
         ...(store === null ? [] : [`store: ${store}`]),
         ...(brokers ?? []).map(
           (one) =>
@@ -59,6 +61,8 @@ export const command: Command = defineCommand({
 });
 
 function expectNoUpgradeStep(upgrade: UpgradeCheck): void {
+  if (upgrade.kind === 'needsBrokerLogin')
+    throw new CommandError('CONFIG', upgrade.error.message, { exitCode: exitCodes.usage, hint: upgrade.error.remedy });
   if (upgrade.kind === 'needsRaise') {
     const problem = `the configuration is valid, but the running cluster is below jackdaw.version ${minJackdawLevel}`;
     throw new CommandError('EARLIER_RELEASE', problem, {
@@ -70,6 +74,18 @@ function expectNoUpgradeStep(upgrade: UpgradeCheck): void {
   const problem = `the configuration is valid, but node ${nodeId} at ${address} runs a release before 0.8.0`;
   throw new CommandError('EARLIER_RELEASE', problem, {
     hint: 'stop all nodes before you start this release, or upgrade to 0.8.0 first (docs/operate/upgrades.md)',
+  });
+}
+
+/** Names the HTTP ports that use TLS although no setting says so, because their clients need an https:// URL. */
+function describeInheritedTls({ view, inheritedTls, consolePort }: BrokerConfig): string[] {
+  return Array.from(inheritedTls, ([port, listener]) => {
+    const also = port === 'admin' && consolePort !== null ? ` and jackdaw.console.port=${consolePort}` : '';
+    const plain = port === 'admin' ? 'gets only health and metrics without names' : 'is rejected';
+    return (
+      `${port}.port=${view.number(`${port}.port`)}${also} will use TLS with the certificate of listener ${listener}, and plain ` +
+      `HTTP ${plain}. Behind a proxy that terminates TLS, set ${port}.security.protocol=PLAINTEXT`
+    );
   });
 }
 
