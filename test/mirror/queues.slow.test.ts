@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  alterConfigs,
   createAcls,
   createQueue,
   DeadLetterTopic,
@@ -150,7 +151,8 @@ test('redriven and discarded jobs stay handled after two promotions, but not in 
   assert.equal(await last.remove('dead'), true);
   assert.equal((await last.counts()).dead, 0);
 
-  await deleteTopics(to, ['dlq.mail']);
+  await alterConfigs(to, { type: 'topic', name: 'dlq.mail' }, [{ key: 'jackdaw.protected', operation: 'set', value: 'false' }]);
+  assert.ifError((await deleteTopics(to, ['dlq.mail']))[0]?.error);
   await second.create();
   await second.add(1, { jobId: 'new' });
   await runAll(second, target.bootstrapServers, () => assert.fail());

@@ -85,10 +85,16 @@ test('the registry is read-only while another registry has members in its group'
   await cluster.waitFor('the end of the other registry', async () => (await register()).status === 200);
 });
 
+async function liftProtection(): Promise<void> {
+  const change = { key: 'jackdaw.protected', operation: 'set', value: 'false' } as const;
+  assert.ifError((await alterConfigs(await cluster.client(), { type: 'topic', name: '_schemas' }, [change])).error);
+}
+
 test('writes are rejected with a hint if _schemas is not compacted', async () => {
   const client = await cluster.client();
   const setPolicy = (value: string) =>
     alterConfigs(client, { type: 'topic', name: '_schemas' }, [{ key: 'cleanup.policy', operation: 'set', value }]);
+  await liftProtection();
   await setPolicy('delete');
   let fields = 0;
   const register = () =>
@@ -99,7 +105,8 @@ test('writes are rejected with a hint if _schemas is not compacted', async () =>
   await cluster.waitFor('schemas to be taken again', async () => (await register()).status === 200);
 });
 
-test('deleting _schemas empties the registry', async () => {
+test('deleting _schemas empties the registry, once its protection is lifted', async () => {
+  await liftProtection();
   await deleteTopics(await cluster.client(), ['_schemas']);
   await cluster.waitFor('an empty registry', async () => {
     const { body } = await requestRegistry(cluster, ['GET', '/subjects'], { broker: 3 });

@@ -12,8 +12,9 @@ import { forwardInParts } from './shared/forward-in-parts.ts';
 import { defineHandler } from './dispatch/handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './shared/image-waits.ts';
 import { quotaExceeded, chargeMutationQuota } from './shared/mutation-quota.ts';
+import { findNeededTopics } from './shared/needed-resources.ts';
 import { checkTopicDeletion, topicDeletionActions } from './shared/topic-deletion.ts';
-import { findTopic } from '../core/replica/topic-lookup.ts';
+import { findTopic, topicNameOf } from '../core/replica/topic-lookup.ts';
 
 /** Clients understand TOPIC_DELETION_DISABLED from this version on. */
 const deletionDisabledVersion = 3;
@@ -24,7 +25,16 @@ export const deleteTopicsHandler = defineHandler({
   handle: async (broker, request, context) => {
     const { version, access } = context;
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
-    const { allowed: changes, rejected } = await checkTopicDeletion(broker, targetsOf(request), access);
+    const { allowed, rejected } = await checkTopicDeletion(broker, targetsOf(request), access);
+    const nameOf = ({ name, topicId }: (typeof allowed)[number]): string =>
+      topicNameOf({ name: name ?? '', topicId }, broker) ?? '';
+    const needed = await findNeededTopics(broker, allowed.map(nameOf));
+    const changes: typeof allowed = [];
+    for (const target of allowed) {
+      const error = needed.get(nameOf(target));
+      if (error === undefined) changes.push(target);
+      else rejected.push({ ...target, ...error });
+    }
     const quotaResult = chargeMutationQuota(context, { changes, partitionsOf: partitionsOf(broker), strictSince: 5 });
     for (const target of quotaResult.rejected) rejected.push({ ...target, ...quotaExceeded });
     if (quotaResult.allowed.length === 0 && rejected.length > 0)

@@ -25,7 +25,7 @@ export const alterConfigsHandler = defineHandler({
   handle: async (broker, request, context) => {
     const { access } = context;
     const subscriptionErrors = await checkSubscriptionChanges(broker, request.resources, context);
-    const protectionErrors = await checkProtectedConfigs(broker, access, request.resources, replacingChanges);
+    const protectionErrors = await checkProtectedConfigs(broker, access, request, replacingChanges);
     const responses = await alterResources(request.resources, {
       handleLocally: (resource) =>
         checkResource(broker, resource) ??

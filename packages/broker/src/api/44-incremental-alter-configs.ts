@@ -36,7 +36,7 @@ export const incrementalAlterConfigsHandler = defineHandler({
   handle: async (broker, request, context) => {
     const { access } = context;
     const subscriptionErrors = await checkSubscriptionChanges(broker, request.resources, context);
-    const protectionErrors = await checkProtectedConfigs(broker, access, request.resources, incrementalChanges);
+    const protectionErrors = await checkProtectedConfigs(broker, access, request, incrementalChanges);
     const responses = await alterResources(request.resources, {
       handleLocally: (resource) =>
         handleLocally(broker, resource, request) ??

@@ -2,7 +2,7 @@
  * AlterShareGroupOffsets and DeleteShareGroupOffsets (API keys 91 and 92): reset or delete the start offsets of an empty share
  * group.
  */
-import { apis, ErrorCode, errorName, authorizationErrorFor, isError, zeroUuid } from '@jackdaw/protocol';
+import { apis, ErrorCode, errorName, authorizationErrorFor, isError, queueNames, zeroUuid } from '@jackdaw/protocol';
 import type {
   AlterShareGroupOffsetsRequest,
   AlterShareGroupOffsetsResponseDraft,
@@ -13,6 +13,7 @@ import { to } from '../core/security/access-guard.ts';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { coordinatorContext, managedShardOf } from './shared/group-requests.ts';
 import { defineHandler, type RequestContext } from './dispatch/handler.ts';
+import { findNeededShareGroups } from './shared/needed-resources.ts';
 import { checkGroupGrowth } from './shared/state-growth.ts';
 
 const readTopic = to('READ', 'TOPIC');
@@ -64,9 +65,13 @@ export const deleteShareGroupOffsetsHandler = defineHandler({
       checkedByHandler(readTopic),
     ),
   handle: async (broker, request, context) => {
-    const shard = shardOf(broker, request.groupId);
-    if (isError(shard)) return offsetsError({ errorCode: shard });
+    const { groupId } = request;
     const { allowed, hidden } = splitByAuthorization(request, context);
+    const hasJobTopic = allowed.topics.some(({ topicName }) => topicName === queueNames(groupId).topic);
+    const needed = hasJobTopic ? (await findNeededShareGroups(broker, [groupId])).get(groupId) : undefined;
+    if (needed !== undefined) return offsetsError(needed);
+    const shard = shardOf(broker, groupId);
+    if (isError(shard)) return offsetsError({ errorCode: shard });
     const response = await new Promise<DeleteShareGroupOffsetsResponseDraft>((resolve) => {
       shard.deleteShareGroupOffsets(allowed, coordinatorContext(broker, context), resolve);
     });

@@ -320,7 +320,7 @@ export async function deleteGroups(cluster: Cluster, groupIds: readonly string[]
         const body = await cluster.callNode(nodeId, apis.deleteGroups, { groupsNames: [groupId] });
         const errorCode = body.results[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
         throwIfRetriable(errorCode);
-        return outcomeOf(groupId, errorCode);
+        return outcomeOf(groupId, errorCode, body.results[0]?.errorMessage);
       }),
     );
   }

@@ -243,6 +243,6 @@ function parseClaim(value: Uint8Array | null): Claim | null {
 }
 
 function corruptLog(topic: string, offset: number): KafkaError {
-  const remedy = 'delete the topic to count all dead letters as not redriven';
+  const remedy = 'to count all dead letters as not redriven, set jackdaw.protected=false on the topic and delete it';
   return new KafkaError(ErrorCode.INVALID_RECORD, `offset ${offset} of ${topic} is not a list of redriven records; ${remedy}`);
 }

@@ -1,11 +1,12 @@
 /** Finds the parts of a request that would remove records of a protected topic (`jackdaw.protected`). */
 import { Slices } from '@jackdaw/base';
-import { TopicProtection, type ApiError, type MetadataImage } from '@jackdaw/metadata';
+import { configResourceTypes, TopicProtection, type ApiError, type MetadataImage } from '@jackdaw/metadata';
 import type { AccessGuard } from '../../core/security/access-guard.ts';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
 import { checkResource, type AlteredResource } from './config-alterations.ts';
 import { describeTopic } from './described-groups.ts';
 import { syncMetadata } from './metadata-sync.ts';
+import { findNeededConfigs } from './needed-resources.ts';
 
 /**
  * Returns an error for each item that topic protection rejects. This broker's metadata may lag behind a request that has just
@@ -34,15 +35,19 @@ export async function findProtected<Item>(
 }
 
 /** Checks the resources of AlterConfigs or IncrementalAlterConfigs. Invalid resources are skipped, and rejected elsewhere. */
-export function checkProtectedConfigs<R extends AlteredResource>(
+export async function checkProtectedConfigs<R extends AlteredResource>(
   broker: BrokerServices,
   access: AccessGuard,
-  resources: readonly R[],
+  { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   changesOf: (image: MetadataImage, resource: R) => ReadonlyMap<string, string | null> | ApiError,
 ): Promise<Map<R, ApiError>> {
   const mayDescribe = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
-  return findProtected(broker, resources, (protection, resource) => {
-    const changes = checkResource(broker, resource) ?? changesOf(broker.image(), resource);
+  const validChangesOf: typeof changesOf = (image, resource) => checkResource(broker, resource) ?? changesOf(image, resource);
+  const errors = await findProtected(broker, resources, (protection, resource) => {
+    const changes = validChangesOf(broker.image(), resource);
     return 'errorCode' in changes ? null : protection.checkChange(resource, changes, mayDescribe);
   });
+  // The deletion of a queue validates the removal of the group's configs while the queue still exists.
+  const others = resources.filter((one) => !errors.has(one) && !(validateOnly && one.resourceType === configResourceTypes.group));
+  return new Map([...errors, ...(await findNeededConfigs(broker, others, validChangesOf))]);
 }

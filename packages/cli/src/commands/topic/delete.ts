@@ -11,7 +11,7 @@ import { expectNames, flag, repeated } from '../../input/options.ts';
 import { printOutcomes } from '../../outcomes.ts';
 import { warnBeforeDeletion } from '../../topic-users.ts';
 
-/** What is lost with each internal topic. As in Kafka, the brokers allow these topics to be deleted. */
+/** What is lost with each internal topic. The brokers allow the deletion once an operator has lifted the topic's protection. */
 const internalTopicLosses: ReadonlyMap<string, string> = new Map([
   [
     internalTopics.consumerOffsets,
