@@ -127,7 +127,8 @@ test('each record of a share group is printed once unless it is released', { ski
     assert.equal(code, 0, stderr);
     return stdout.trim().split('\n');
   };
-  const configured = await jackdaw(['group', 'config', 'set', group, 'share.auto.offset.reset=earliest', '-b', bootstrap]);
+  const configs = ['share.auto.offset.reset=earliest', 'share.release.backoff.mode=off'];
+  const configured = await jackdaw(['group', 'config', 'set', group, ...configs, '-b', bootstrap]);
   assert.equal(configured.code, 0, configured.stderr);
   assert.deepEqual(await share('-n', '3'), ['0', '1', '2']);
   assert.deepEqual(await share('-n', '2', '--release'), ['3', '4']);

@@ -170,7 +170,9 @@ async function readGroupSettings(cluster: Cluster, queue: string): Promise<Group
   const valueOf = (key: string): string => described.entries.find(({ name }) => name === key)?.value ?? '';
   const risks = [
     ...(valueOf('share.auto.offset.reset') === 'latest' ? ['skips jobs that were added before its first worker started'] : []),
-    ...(valueOf('errors.deadletterqueue.topic.name') === '' ? ['drops failed jobs, because it has no dead-letter topic'] : []),
+    ...(valueOf('errors.deadletterqueue.topic.name') === ''
+      ? ['cannot list or retry failed jobs, because it has no dead-letter topic']
+      : []),
     ...(valueOf('share.renew.acknowledge.enable') === 'false' ? ['cannot renew the locks of long jobs'] : []),
   ];
   return {

@@ -61,6 +61,8 @@ test('a released record is redelivered, a rejected one is not, and a lock can be
   t.after(() => cluster.stop());
   const client = await cluster.client();
   await startAtTheFirstRecord(client);
+  const noBackoff = { key: 'share.release.backoff.mode', operation: 'set', value: 'off' } as const;
+  await alterConfigs(client, { type: 'group', name: groupId }, [noBackoff]);
   await cluster.produce('jobs', ['good', 'bad', 'late']);
   const options = { groupId, topics: ['jobs'], maxPollRecords: 1, acquireMode: 'record_limit' } as const;
   const consumer = new ShareConsumer(client, options);

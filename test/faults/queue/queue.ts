@@ -64,7 +64,8 @@ export class Queue {
     });
     await createDeadLetterTopic(cluster);
     const fromTheStart = { key: 'share.auto.offset.reset', operation: 'set', value: 'earliest' } as const;
-    await alterConfigs(client, { type: 'group', name: groupId }, [fromTheStart, deadLetterConfig]);
+    const noBackoff = { key: 'share.release.backoff.mode', operation: 'set', value: 'off' } as const;
+    await alterConfigs(client, { type: 'group', name: groupId }, [fromTheStart, noBackoff, deadLetterConfig]);
     const queue = new Queue(cluster, client);
     for (let i = 0; i < processes; i++) queue.start(i);
     return queue;

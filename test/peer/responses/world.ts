@@ -155,11 +155,18 @@ async function joinBusyGroup(side: Side): Promise<void> {
   await send(side, syncGroupRequest, { version: 2, body, to: side.coordinator });
 }
 
-/** Configures the share group to start at the earliest offset, so that it gets the existing records. */
+/** Configures the share group to get the existing records, and to have neither backoffs nor dead letters. */
 async function startQueue(side: Side): Promise<void> {
-  const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' }];
-  const resources = [{ resourceType: groupResource, resourceName: queue, configs }];
-  await send(side, incrementalAlterConfigsRequest, { version: 1, body: { resources, validateOnly: false } });
+  const settings = [
+    ['share.auto.offset.reset', 'earliest'],
+    ['errors.deadletterqueue.topic.name', ''],
+    // Kafka has no backoff, and rejects this config. So each config has a request of its own.
+    ['share.release.backoff.mode', 'off'],
+  ] as const;
+  for (const [name, value] of settings) {
+    const resources = [{ resourceType: groupResource, resourceName: queue, configs: [{ name, configOperation: 0, value }] }];
+    await send(side, incrementalAlterConfigsRequest, { version: 1, body: { resources, validateOnly: false } });
+  }
 }
 
 interface Preparation<D> {

@@ -2,6 +2,7 @@
  * Opens the dead-letter topic that a command's argument names, which is either a queue or the topic itself.
  */
 import { DeadLetterTopic, describeConfigs, findTopic, maxDecompressedBytes, queueNames, type Cluster } from '@jackdaw/client';
+import { defaultDeadLetterTopic } from '@jackdaw/protocol';
 import { CommandError } from '../failure.ts';
 
 export interface NamedDeadLetters {
@@ -17,7 +18,7 @@ export async function resolveDeadLetters(cluster: Cluster, name: string): Promis
   // Accept any topic that is configured to receive dead letters, because the brokers may use another name prefix for such topics.
   if (await acceptsDeadLetters(cluster, name)) return { deadLetterTopic: name, queueTopic: null };
   throw new CommandError('UNKNOWN_QUEUE', `"${name}" is not a dead-letter topic, and there is no topic ${deadLetterTopic}`, {
-    hint: 'see `jackdaw queue status` for the queues',
+    hint: `see \`jackdaw queue status\` for the queues; other share groups use ${defaultDeadLetterTopic} by default`,
   });
 }
 

@@ -69,9 +69,11 @@ consumer.session.timeout.ms int 45000 >=1 cluster medium
 
 const share = `
 errors.deadletterqueue.copy.record.enable boolean false - cluster medium
-  Whether dead-letter records include the original key and value, or only the original record's location.
+  Whether dead-letter records include the original key and value, or only the original record's location. It needs
+  errors.deadletterqueue.topic.name.
 errors.deadletterqueue.topic.name string '' - cluster medium
-  Dead-letter topic for records that the share group rejected or that reached the delivery limit. Disabled if empty.
+  Dead-letter topic for records that the share group rejected or that reached the delivery limit. If it is not set, their
+  locations go to __jackdaw_dead_letters. If it is set to an empty value, they are dropped.
 share.assignment.interval.ms int 1000 >=0 cluster medium
   Minimum time between assignments in the share group.
 share.auto.offset.reset string latest @share-reset cluster medium
@@ -96,9 +98,9 @@ share.record.lock.duration.ms int 30000 >=1000 cluster medium
   How long a share consumer holds the lock on an acquired record.
 share.release.backoff.max.ms int 60000 >=0 cluster medium
   Maximum backoff before a released record is redelivered, in exponential mode.
-share.release.backoff.mode string off {exponential,fixed,off} cluster medium
+share.release.backoff.mode string exponential {exponential,fixed,off} cluster medium
   How redelivery of a released record is delayed: by a constant backoff (fixed), by one that doubles with each delivery
-  (exponential), or not at all (off).
+  (exponential), or not at all (off). Below share.version 2, the default is off.
 share.release.backoff.ms int 2000 >=0 cluster medium
   Initial backoff before a released record is redelivered.
 share.renew.acknowledge.enable boolean true - cluster medium

@@ -5,7 +5,7 @@
  * dedicated controller's config file may lack the defaults that the brokers apply.
  */
 
-import { auditTopic, queueRoleKey } from '@jackdaw/protocol';
+import { auditTopic, defaultDeadLetterTopic, queueRoleKey } from '@jackdaw/protocol';
 import { ConfigView, type ConfigMap } from '../config/config-view.ts';
 import { protectedDefaultKey, protectedKey } from '../config/protection-keys.ts';
 import { restoreIncompleteKey } from '../config/restore-keys.ts';
@@ -16,6 +16,7 @@ import { configKey, type ConfigResource } from '../image-parts.ts';
 import { configResourceTypes } from '../records.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { isAuditTopic } from '../audit-topic.ts';
+import { deadLetterEnableKey } from '../broker-topics.ts';
 import { auditTrailKey } from '../config/audit-keys.ts';
 
 const { topic: topicType, broker: brokerType } = configResourceTypes;
@@ -43,6 +44,11 @@ const auditTopicError = apiError(
 );
 
 export const auditTrailKeyError = apiError('INVALID_CONFIG', `Only brokers can set ${auditTrailKey}. Omit it.`);
+
+const deadLetterKeyError = apiError(
+  'INVALID_CONFIG',
+  `Clients cannot change ${deadLetterEnableKey} of ${defaultDeadLetterTopic}.`,
+);
 
 type TopicFilter = (topic: string) => boolean;
 
@@ -88,6 +94,10 @@ export class TopicProtection {
       return [...changes.keys()].every((name) => name.endsWith('.replication.throttled.replicas')) ? null : auditTopicError;
     }
     if (resourceType === topicType && changes.has(auditTrailKey)) return auditTrailKeyError;
+    if (resourceType === topicType && resourceName === defaultDeadLetterTopic && changes.has(deadLetterEnableKey)) {
+      const current = this.#image.overridesOf(topicType, resourceName).get(deadLetterEnableKey);
+      if (isTrue(changes.get(deadLetterEnableKey) ?? undefined) !== isTrue(current)) return deadLetterKeyError;
+    }
     const isTopic = resourceType === topicType && this.#isProtected(resourceName);
     const isDefault = resourceType === brokerType && brokerRetentionKeys.some((name) => changes.has(name));
     if (!isTopic && !isDefault) return null;

@@ -79,7 +79,9 @@ async function configure(
   const configs = {
     'share.auto.offset.reset': 'earliest',
     'share.delivery.count.limit': String(deliveryCountLimit),
-    ...(hasDeadLetters && deadLetterConfigs),
+    // The default backoffs are longer than a run.
+    'share.release.backoff.mode': 'off',
+    ...(hasDeadLetters ? deadLetterConfigs : { 'errors.deadletterqueue.topic.name': '' }),
     ...(orderedKeys !== undefined && orderedConfigs),
   };
   const changes = Object.entries(configs).map(([key, value]) => ({ key, operation: 'set' as const, value }));

@@ -11,7 +11,7 @@ import {
   type ConfigView,
   type MetadataImage,
 } from '@jackdaw/metadata';
-import { ErrorCode, toErrorCode } from '@jackdaw/protocol';
+import { deadLetterTopicKey, defaultDeadLetterTopic, ErrorCode, toErrorCode } from '@jackdaw/protocol';
 import type { ShareStateClient } from '../share-state/share-state-client.ts';
 
 /** Whether the feature level guarantees that every broker supports share groups. */
@@ -22,6 +22,13 @@ export function hasShareGroups(image: MetadataImage): boolean {
 /** Whether the feature level guarantees that every broker supports dead-letter topics. */
 export function hasDeadLetters(image: MetadataImage): boolean {
   return (image.features.get(shareVersionFeature) ?? 0) > 1;
+}
+
+export const backoffModeKey = 'share.release.backoff.mode';
+
+/** Below `share.version` 2, a group without configs behaves as it does in Kafka. */
+export function defaultBackoffMode(image: MetadataImage): 'exponential' | 'off' {
+  return hasDeadLetters(image) ? 'exponential' : 'off';
 }
 
 /** A share group's settings for record delivery. */
@@ -73,7 +80,9 @@ export function shareGroupConfigOf(groupId: string, image: MetadataImage, view: 
   const overrides = image.overridesOf(configResourceTypes.group, groupId);
   const text = (name: string): string => groupOverride(name, overrides) ?? groupConfigKeys.get(name)?.defaultValue ?? '';
   const longestBackoffMs = view.number('group.share.max.release.backoff.ms');
-  const backoff = text('share.release.backoff.mode');
+  const backoff = groupOverride(backoffModeKey, overrides) ?? defaultBackoffMode(image);
+  // As in Kafka, an empty name disables dead letters.
+  const deadLetterTopic = groupOverride(deadLetterTopicKey, overrides) ?? defaultDeadLetterTopic;
   const rateLimit = Number(text('share.delivery.rate.limit'));
   return {
     recordLockDurationMs: groupNumber('share.record.lock.duration.ms', overrides, view),
@@ -89,7 +98,7 @@ export function shareGroupConfigOf(groupId: string, image: MetadataImage, view: 
     releaseBackoffMode: backoff === 'fixed' || backoff === 'exponential' ? backoff : 'off',
     releaseBackoffMs: Math.min(Number(text('share.release.backoff.ms')), longestBackoffMs),
     releaseBackoffMaxMs: Math.min(Number(text('share.release.backoff.max.ms')), longestBackoffMs),
-    deadLetterTopic: (hasDeadLetters(image) && text('errors.deadletterqueue.topic.name')) || null,
+    deadLetterTopic: (hasDeadLetters(image) && deadLetterTopic) || null,
     copiesDeadLetters: text('errors.deadletterqueue.copy.record.enable').toLowerCase() === 'true',
   };
 }

@@ -3,10 +3,12 @@
  * its previous run. A job that waits for a disk is scheduled for each log directory, so that a hung disk delays no other.
  *
  * Only a full disk makes retention run early and skip `file.delete.delay.ms` (B10). On any other disk, the interval gives an
- * operator time to correct a mistyped retention.
+ * operator time to correct a mistyped retention. The default dead-letter topic is the exception, because any consumer can make
+ * it grow much faster than that interval allows for.
  */
 import { during, rethrowIfAssertion, settleWork, type Timer, type Timers } from '@jackdaw/base';
-import type { LogDirectory, PartitionLog } from '@jackdaw/log';
+import { StorageError, type LogDirectory, type PartitionLog } from '@jackdaw/log';
+import { defaultDeadLetterTopic } from '@jackdaw/protocol';
 import { sleep } from '../../runtime/time/sleep.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { MaintainedBroker } from './maintained-broker.ts';
@@ -136,7 +138,10 @@ export class Maintenance {
       ...inEachDirectory({
         name: 'removal of deleted files',
         intervalMs: () => Math.min(view.number('log.segment.delete.delay.ms') / 2, maxRemovalIntervalMs),
-        run: (directory) => broker.logManager.removeDueFiles(broker.clock.wallMs(), [directory]),
+        run: async (directory) => {
+          await retainDefaultDeadLetters(broker, directory);
+          await broker.logManager.removeDueFiles(broker.clock.wallMs(), [directory]);
+        },
       }),
       { name: 'compaction', intervalMs: () => this.cleaner.backoffMs, run: () => this.cleaner.runRound() },
       { name: 'compaction backlog', intervalMs: () => backlogIntervalMs, run: () => this.cleaner.measureBacklog() },
@@ -196,6 +201,20 @@ export class Maintenance {
       this.#running.set(job, run);
     });
     this.#pending.set(job, { timer, intervalMs: job.intervalMs() });
+  }
+}
+
+async function retainDefaultDeadLetters({ logManager, replicas }: MaintainedBroker, directory: LogDirectory): Promise<void> {
+  const log = logManager.get(defaultDeadLetterTopic, 0);
+  const replica = log === undefined ? undefined : replicas.ofLog(log);
+  if (log === undefined || replica === undefined || log.isOffline || logManager.directoryOf(log) !== directory) return;
+  if (log.config.retentionBytes < 0 || log.sizeBytes <= log.config.retentionBytes) return;
+  try {
+    const { deletedSegments } = await log.upkeep.retain(logManager.trustedWallMs(), replica.bounds.cleanupLimit);
+    if (deletedSegments > 0) replica.notifyLogStart();
+  } catch (error) {
+    // A failed disk has already gone offline, and a full one still needs its deleted files removed.
+    if (!(error instanceof StorageError)) throw error;
   }
 }
 

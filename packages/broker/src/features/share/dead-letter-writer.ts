@@ -12,6 +12,7 @@ import {
   CorruptCompressedError,
   CorruptRecordError,
   DecompressedTooLargeError,
+  defaultDeadLetterTopic,
   encodeBatch,
   ErrorCode,
   errorName,
@@ -39,6 +40,7 @@ import {
 import { resolveDeadLetterPartition, type DeadLetterPartition } from '../delivery/dead-letter-target.ts';
 import { retriableProduceErrors } from '../delivery/produce-errors.ts';
 import { maxDecompressedBytesPerTask, type RecordCopier } from '../delivery/record-copier.ts';
+import { resolveDefaultDeadLetterPartition } from './default-dead-letter-topic.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
 
 /** The broker services shared by all dead-letter writers. */
@@ -74,6 +76,18 @@ interface Producer {
   readonly partition: number;
   nextSequence: number;
 }
+
+interface BatchFormat {
+  readonly maxBytes: number;
+  /**
+   * Set for the default topic, whose readers may have no access to the source topic. Even a worker's error is left out, because
+   * it can quote the record.
+   */
+  readonly isLocationOnly: boolean;
+}
+
+const noOriginals = { records: new Map<Offset, Original>(), endOffset: Infinity };
+const noFailure: Failure = { error: undefined, details: undefined };
 
 const initialBackoffMs = 50;
 const maxBackoffMs = 5_000;
@@ -135,7 +149,10 @@ export class DeadLetterWriter {
   /** Writes one batch. */
   async #writeSome(topic: string, deadLetters: readonly DeadLetters[]): Promise<WriteResult> {
     const { leaderPartition, image, view, createTopic } = this.#options;
-    const target = resolveDeadLetterPartition(topic, leaderPartition.replica.partition, { image: image(), view });
+    const target =
+      topic === defaultDeadLetterTopic
+        ? resolveDefaultDeadLetterPartition(image())
+        : resolveDeadLetterPartition(topic, leaderPartition.replica.partition, { image: image(), view });
     if (target.kind === 'mustBeCreated') {
       await createTopic(topic);
       return retry('it is being created');
@@ -149,7 +166,8 @@ export class DeadLetterWriter {
       // Dead-letter records belong to no user, and anyone can create many groups. For fair scheduling, all groups therefore count
       // as one user.
       { user: 'dead letters', source: this.#options.key.groupId, maxRecordBytes: maxMessageBytes },
-      () => this.#buildBatch(deadLetters, producer, maxMessageBytes),
+      () =>
+        this.#buildBatch(deadLetters, producer, { maxBytes: maxMessageBytes, isLocationOnly: topic === defaultDeadLetterTopic }),
       (batch) => this.#send(target, batch),
     );
     const count = this.#openCount ?? 0;
@@ -174,10 +192,10 @@ export class DeadLetterWriter {
   async #buildBatch(
     deadLetters: readonly DeadLetters[],
     { id: producerId, nextSequence: baseSequence }: Producer,
-    maxBytes: number,
+    format: BatchFormat,
   ): Promise<Uint8Array | { skipped: ErrorCode }> {
     const retried = this.#openCount;
-    const records = await this.#compose(retried === null ? deadLetters : splitAfter(deadLetters, retried).head, maxBytes);
+    const records = await this.#compose(retried === null ? deadLetters : splitAfter(deadLetters, retried).head, format);
     // The rebuilt batch differs from the one being retried, because of retention or a config change. The first attempt may have
     // used up its sequence numbers, so a new producer id is needed.
     if (retried !== null && records.length !== retried) return { skipped: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER };
@@ -206,8 +224,8 @@ export class DeadLetterWriter {
   }
 
   /** Builds as many dead-letter records as fit in one batch. */
-  async #compose(ranges: readonly DeadLetters[], maxBytes: number): Promise<RecordToWrite[]> {
-    const { records: originals, endOffset } = await this.#originals(ranges, maxBytes);
+  async #compose(ranges: readonly DeadLetters[], { maxBytes, isLocationOnly }: BatchFormat): Promise<RecordToWrite[]> {
+    const { records: originals, endOffset } = isLocationOnly ? noOriginals : await this.#originals(ranges, maxBytes);
     const timestamp = this.#options.clock.wallMs();
     const records: RecordToWrite[] = [];
     let sizeBytes = batchHeaderBytes;
@@ -216,7 +234,7 @@ export class DeadLetterWriter {
       const content = deadLetterContentOf(
         originals.get(offset),
         this.#headersOf(offset, deadLetters),
-        this.#options.failureOf(offset),
+        isLocationOnly ? noFailure : this.#options.failureOf(offset),
         maxBytes - batchHeaderBytes,
       );
       sizeBytes += sizeOf(content);

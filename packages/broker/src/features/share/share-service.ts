@@ -3,7 +3,14 @@
  */
 import type { Ledger } from '@jackdaw/base';
 import type { ShareStateKey } from '@jackdaw/coordinator';
-import { configResourceTypes, type MetadataDelta, type MetadataImage } from '@jackdaw/metadata';
+import {
+  configResourceTypes,
+  isDefaultDeadLetterTopic,
+  type MetadataDelta,
+  type MetadataImage,
+  type TopicConfig,
+} from '@jackdaw/metadata';
+import type { AppendCheck, AppendOrigin } from '../../core/append/append-check.ts';
 import type { BrokerFeature } from '../host/broker-feature.ts';
 import type { FeatureMetrics } from '../../runtime/metrics/family.ts';
 import { DeadLetterReminder, type DeadLetterReminderOptions } from './dead-letter-reminder.ts';
@@ -31,10 +38,12 @@ export class ShareService implements BrokerFeature {
   readonly partitions: SharePartitions;
   /** The number of acknowledged records, indexed by acknowledge type. */
   readonly acknowledgements = { records: [0, 0, 0, 0, 0] };
+  readonly #image: () => MetadataImage;
   readonly #reminder: DeadLetterReminder;
   readonly #lagSources: Pick<ShareServiceOptions, 'positions' | 'uninitialized' | 'image' | 'replicas'>;
 
   constructor({ maxSessions, sessionMemory, pendingDeadLetters, positions, uninitialized, ...options }: ShareServiceOptions) {
+    this.#image = options.image;
     this.#lagSources = { positions, uninitialized, image: options.image, replicas: options.replicas };
     this.sessions = new ShareSessions({
       maxSessions,
@@ -47,6 +56,12 @@ export class ShareService implements BrokerFeature {
       hasSession: (groupId, memberId) => this.sessions.ownerOf(groupId, memberId) !== undefined,
     });
     this.#reminder = new DeadLetterReminder({ ...options, peers: options.deadLetters.peers, pendingDeadLetters });
+  }
+
+  /** A forged dead letter would make a redrive write to any topic, so clients cannot write to the shared dead-letter topic. */
+  appendCheck(topicName: string, _config: TopicConfig, origin: AppendOrigin['kind']): AppendCheck | null {
+    if (origin === 'broker' || !isDefaultDeadLetterTopic(this.#image(), topicName)) return null;
+    return { kind: 'readOnly', messageFor: (name) => `Only brokers can write to ${name}.` };
   }
 
   onMetadata({ changedConfigs }: MetadataDelta): void {
