@@ -1,4 +1,5 @@
 # Three brokers without Helm, in any namespace: kubectl apply -n NAMESPACE -f jackdaw.yaml
+# They require no login, so any pod that can reach them can read and write all records. The Helm chart requires logins.
 # Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/operate/kubernetes.md.
 ---
 apiVersion: policy/v1

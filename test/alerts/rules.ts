@@ -240,7 +240,7 @@ function minutesBetween(first: number, last: number): number[] {
 
 async function render(hasServiceMonitor: boolean): Promise<RuleFile> {
   const values = `metrics.prometheusRule.enabled=true,metrics.serviceMonitor.enabled=${hasServiceMonitor}`;
-  const args = ['template', 'demo', chart, '-n', release.namespace, '--set', values];
+  const args = ['template', 'demo', chart, '-n', release.namespace, '--set', `${values},listeners.client.protocol=PLAINTEXT`];
   const { output, errors } = await runProgram('helm', args, { silenceMs: 60_000 });
   const manifests = parseAllDocuments(output).map((document) => document.toJS() as { kind: string; spec: RuleFile } | null);
   return manifests.find((manifest) => manifest?.kind === 'PrometheusRule')?.spec ?? assert.fail(errors);

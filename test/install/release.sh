@@ -46,7 +46,7 @@ npm install --silent --ignore-scripts --prefix "$work/npm" "./jackdaw-$version.t
 (cd "$work/npm" && node -e "require('jackdaw/queue'); require('@jackdaw/testing'); require('@jackdaw/queue')")
 echo 'ok    the npm packages install and load'
 
-[[ $(helm template events jackdaw-chart-*.tgz) == *"jackdaw:$version"* ]]
+[[ $(helm template events jackdaw-chart-*.tgz --set listeners.client.protocol=PLAINTEXT) == *"jackdaw:$version"* ]]
 echo "ok    the chart renders, and refers to image $version"
 
 docker rmi --no-prune "$image" >/dev/null

@@ -19,9 +19,10 @@ command -v helm >/dev/null || { echo 'SKIPPED: the command helm is not here'; ex
 plain() {
   cat <<'TEXT'
 # Three brokers without Helm, in any namespace: kubectl apply -n NAMESPACE -f jackdaw.yaml
+# They require no login, so any pod that can reach them can read and write all records. The Helm chart requires logins.
 # Generated from deploy/helm/jackdaw by test/kubernetes/chart.sh --write. See docs/operate/kubernetes.md.
 TEXT
-  helm template jackdaw "$chart" --namespace placeholder --no-hooks \
+  helm template jackdaw "$chart" --namespace placeholder --no-hooks --set listeners.client.protocol=PLAINTEXT \
     --set 'extraEnv[0].name=POD_NAMESPACE,extraEnv[0].valueFrom.fieldRef.fieldPath=metadata.namespace' |
     sed '/^# Source: /d; /helm.sh\/chart/d; s/managed-by: Helm/managed-by: kubectl/; /^  namespace: /d; s/ *$//
       /domain=/s/placeholder/$POD_NAMESPACE/; s/placeholder/${env:POD_NAMESPACE}/g' | cat -s
@@ -38,12 +39,18 @@ plain | diff -u "$manifests" - || {
   exit 1
 }
 
+# Without a cluster, the chart can neither choose a protocol nor keep a generated password.
+cat >"$work/required.yml" <<'TEXT'
+listeners: { client: { protocol: SASL_PLAINTEXT } }
+auth: { existingSecret: logins }
+metrics: { existingSecret: metrics }
+TEXT
 for values in test/kubernetes/values/*.yaml; do
   name=$(basename "$values" .yaml)
-  helm lint --strict --quiet "$chart" -f "$values" --set auth.existingSecret=logins
-  helm template demo "$chart" -f "$values" --set auth.existingSecret=logins >"$work/$name.yaml"
+  helm lint --strict --quiet "$chart" -f "$work/required.yml" -f "$values"
+  helm template demo "$chart" -f "$work/required.yml" -f "$values" >"$work/$name.yaml"
 done
-echo "templates made from $(ls "$work" | wc -l) files of values"
+echo "templates made from $(ls "$work"/*.yaml | wc -l) files of values"
 
 node dist/test/kubernetes/rendering.js
 

@@ -11,6 +11,7 @@ import { parseArgs } from 'node:util';
 import { resetNodes } from './nodes.ts';
 import { Release } from './release.ts';
 import { changeValues } from './scenarios/change-values.ts';
+import { keepProtocol, respectNetworkPolicies } from './scenarios/choose-defaults.ts';
 import { growQuorum, loseOnlyVoter } from './scenarios/grow-quorum.ts';
 import { keepLogins, restartWithBrokerDown } from './scenarios/guard-restarts.ts';
 import { drainNodes, loseNode, loseZone, powerOffNode } from './scenarios/node-failures.ts';
@@ -18,19 +19,25 @@ import { resize } from './scenarios/resize.ts';
 import { restoreBackup } from './scenarios/restore-backup.ts';
 import { rotatePassword } from './scenarios/rotate-password.ts';
 import { secure } from './scenarios/secure.ts';
+import { installByDefault, installWithCertificate } from './scenarios/secure-by-default.ts';
 import { spreadWithoutZones } from './scenarios/spread.ts';
-import { keepTruncatedName, upgradeLastRelease } from './scenarios/earlier-charts.ts';
+import { keepTruncatedName, upgradeLastRelease, upgradeSecuredRelease } from './scenarios/earlier-charts.ts';
 import { applyPlainManifest, applyTemplates } from './scenarios/without-helm.ts';
 import { Trial, type Row } from './trial.ts';
 
 type Scenario = (trial: Trial) => Promise<void>;
 
 const onOneNode = new Map<string, Scenario>([
+  ['new', installByDefault],
+  ['new-tls', installWithCertificate],
+  ['protocol', keepProtocol],
+  ['policy', respectNetworkPolicies],
   ['values', changeValues],
   ['logins', keepLogins],
   ['broker-down', restartWithBrokerDown],
   ['secure', secure],
   ['last-release', upgradeLastRelease],
+  ['last-secured', upgradeSecuredRelease],
   ['long-name', keepTruncatedName],
   ['rotation', rotatePassword],
   ['resize', resize],

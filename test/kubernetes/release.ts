@@ -23,6 +23,9 @@ export interface Health {
   readonly warnings: readonly string[];
 }
 
+/** The one value that turns logins off. */
+export const withoutLogins = { listeners: { client: { protocol: 'PLAINTEXT' } } };
+
 /** Small requests, so that several clusters fit on a small machine. */
 const baseValues = ['--set', 'resources.requests.cpu=100m,resources.requests.memory=128Mi'];
 
@@ -100,6 +103,12 @@ export class Release {
 
   async upgrade(values: Values): Promise<void> {
     await this.startUpgrade(values);
+    await this.awaitRollout();
+  }
+
+  /** Upgrades without `--reuse-values`, so that all other values get the new chart's defaults. */
+  async upgradeWithOnly(values: Values): Promise<void> {
+    await this.helm('upgrade', [chart, '--reset-values', '-f', '-', ...baseValues, timeout], values);
     await this.awaitRollout();
   }
 
@@ -242,8 +251,12 @@ export class Release {
     return authority.certificate;
   }
 
-  async generatedPassword(user: 'admin' | 'broker'): Promise<string> {
-    const encoded = await this.kubectl('get', 'secret', `${this.name}-logins`, '-o', `jsonpath={.data.${user}-password}`);
+  generatedPassword(user: 'admin' | 'broker'): Promise<string> {
+    return this.secretValue(`${this.name}-logins`, `${user}-password`);
+  }
+
+  async secretValue(name: string, key: string): Promise<string> {
+    const encoded = await this.kubectl('get', 'secret', name, '-o', `jsonpath={.data.${key}}`);
     return Buffer.from(encoded, 'base64').toString();
   }
 

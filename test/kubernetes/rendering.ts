@@ -1,9 +1,12 @@
 /** Tests what `helm template` makes of values as people write them. It needs helm, so chart.sh runs it instead of `npm test`. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseAllDocuments } from 'yaml';
+import { makeDirectory } from '@jackdaw/harness';
+import { parseAllDocuments, stringify } from 'yaml';
 import { plainRules, rulesOf, selectorsOf, type RuleFile } from '../alerts/shipped-rules.ts';
-import { chart, run } from './release.ts';
+import { chart, run, withoutLogins } from './release.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -13,7 +16,7 @@ interface Pod {
     readonly securityContext: Readonly<Record<string, unknown>>;
     readonly affinity?: object;
     readonly topologySpreadConstraints?: readonly { readonly topologyKey: string }[];
-    readonly containers: readonly { readonly image: string; readonly resources?: object }[];
+    readonly containers: readonly { readonly image: string; readonly args?: readonly string[]; readonly resources?: object }[];
   };
 }
 
@@ -24,6 +27,14 @@ interface Manifest {
   readonly spec?: unknown;
 }
 
+/** `helm template` requires a protocol. A test's own values take precedence over this file. */
+const baseValuesFile = join(makeDirectory('chart'), 'values.json');
+writeFileSync(baseValuesFile, JSON.stringify(withoutLogins));
+
+const acls = 'authorizer.class.name: StandardAuthorizer, allow.everyone.if.no.acl.found: true';
+const certificates =
+  'listeners: { client: { protocol: SSL } }\ntls: { secretName: tls }\nconfig: { ssl.client.auth: required }\n';
+const serviceMonitor = 'metrics: { serviceMonitor: { enabled: true } }';
 const sasl = 'listeners: { client: { protocol: SASL_SSL } }\ntls: { secretName: tls }\nauth: { existingSecret: logins }\n';
 const provider = 'issuer: "https://login.example", jwksUrl: "https://login.example/keys", audience: jackdaw';
 const sso = `${sasl}existingSecret: own\nconsole: { url: "https://console.example/" }
@@ -35,6 +46,16 @@ const withKey = (url: string): string =>
 
 const rejected: readonly (readonly [values: string, message: RegExp])[] = [
   ['replicas: 5', /additional properties 'replicas' not allowed/],
+  ['listeners: { client: { protocol: "" } }', /cannot tell whether this release exists: set listeners.client.protocol/],
+  [`config: { ${acls} }`, /brokers must authenticate to each other/],
+  [`${sasl}${serviceMonitor}`, /set metrics.existingSecret/],
+  [`${certificates}${serviceMonitor}`, /set metrics.existingSecret/],
+  ['metrics: { existingSecret: demo-jackdaw-metrics }', /a secret of the chart/],
+  ['config: { jackdaw.metrics.password: "0123456789abcdef" }', /takes it from metrics.existingSecret/],
+  [
+    'external: { enabled: true, type: LoadBalancer, domain: example.com }\nnetworkPolicy: { clients: [podSelector: {}] }',
+    /anyone could read all records there/,
+  ],
   ['replicaCount: 1', /set voters as well when you install/],
   ['listeners: { client: { protocol: SSL } }', /set tls.secretName or tls.issuerRef/],
   ['listeners: { extra: { protocol: SASL_PLAINTEXT } }', /set auth.existingSecret/],
@@ -81,6 +102,10 @@ for (const [values, message] of rejected) test(`rejects ${values}`, () => assert
 
 const properties: readonly (readonly [values: string, key: string, expected: string | undefined])[] = [
   ['config: { num.partitions: 1 }\nextraEnv: [{ name: KAFKA_NUM_PARTITIONS, value: "2" }]', 'num.partitions', '1'],
+  ['config: { min.insync.replicas: 1 }', 'min.insync.replicas', '1'],
+  [sasl, 'listener.security.protocol.map', 'CLIENT:SASL_SSL,CONTROLLER:SASL_SSL'],
+  [`config: { ${acls}, jackdaw.inter.broker.network.trusted: true }`, 'jackdaw.inter.broker.network.trusted', 'true'],
+  [`replicaCount: 1\nvoters: 1\nconfig: { ${acls} }`, 'jackdaw.inter.broker.network.trusted', undefined],
   ['config: { log.flush.interval.messages: 9223372036854775807 }', 'log.flush.interval.messages', '9223372036854775807'],
   ['config: { log.retention.bytes: 107374182400 }', 'log.retention.bytes', '107374182400'],
   ['config: { log.cleaner.min.cleanable.ratio: 0.25 }', 'log.cleaner.min.cleanable.ratio', '0.25'],
@@ -275,6 +300,46 @@ test("a network policy that names the clients admits the chart's jobs, and cover
   }
 });
 
+test('with logins, only brokers can reach the inter-broker port, and everyone can reach the others', async () => {
+  for (const values of [sasl, certificates]) {
+    const { ingress } = find(await render(values), 'NetworkPolicy').spec as { ingress: unknown };
+    const others = [{ port: 'client' }, { port: 'admin' }, { port: 1, endPort: 9092 }, { port: 9094, endPort: 65_535 }];
+    assert.deepEqual(ingress, [{ from: [{ podSelector: labelSelector }] }, { ports: others }]);
+  }
+});
+
+test("without logins, no network policy is added unasked, because it would undo one of the user's", async () => {
+  const hasPolicy = async (values: string): Promise<boolean> =>
+    (await render(values)).some(({ kind }) => kind === 'NetworkPolicy');
+  assert.equal(await hasPolicy('{}'), false);
+  assert.equal(await hasPolicy(`${sasl}networkPolicy: { enabled: false }`), false);
+  assert.equal(await hasPolicy('networkPolicy: { clients: [podSelector: {}] }'), true);
+});
+
+test('the ServiceMonitor logs in with the password that the brokers get, and with no other secret of theirs', async () => {
+  const manifests = await render(`${sasl}metrics: { existingSecret: scrape, serviceMonitor: { enabled: true } }`);
+  const { endpoints } = find(manifests, 'ServiceMonitor').spec as { endpoints: { basicAuth: unknown }[] };
+  const secret = find(manifests, 'Secret');
+  assert.deepEqual(secret.data, { username: Buffer.from('metrics').toString('base64') });
+  assert.deepEqual(endpoints[0]?.basicAuth, {
+    username: { name: secret.metadata.name, key: 'username' },
+    password: { name: 'scrape', key: 'password' },
+  });
+  const variable = '"name":"JACKDAW_METRICS_PASSWORD","valueFrom":{"secretKeyRef":{"name":"scrape","key":"password"';
+  assert.ok(JSON.stringify(find(manifests, 'StatefulSet')).includes(variable));
+});
+
+test("the check before an upgrade rejects an image of an earlier release than the chart's", async () => {
+  const manifests = await render('{}');
+  const [, minor] = manifests[0]?.metadata.labels['app.kubernetes.io/version']?.split('.').map(Number) ?? [];
+  const script = podsOf([find(manifests, 'Job')])[0]?.spec.containers[0]?.args?.[0] ?? '';
+  const [check] = /^version=[^]*?reject.*/m.exec(script) ?? assert.fail(script);
+  const runWith = (version: string): Promise<string> =>
+    run('sh', ['-euc', `jackdaw() { echo jackdaw ${version}; }; reject() { echo "$*"; }; ${check}`]);
+  assert.match(await runWith(`0.${Number(minor) - 1}.9`), /this chart needs Jackdaw/);
+  for (const version of [`0.${minor}.0`, '0.100.0', '1.0.0']) assert.equal(await runWith(version), '');
+});
+
 const pods = { podSelector: { matchLabels: { a: 'b' } } };
 const office = { ipBlock: { cidr: '192.0.2.0/24' } };
 /** Undefined peers admit everyone. */
@@ -291,7 +356,7 @@ const externalPeers: readonly (readonly [type: string, policy: object, peers: re
 for (const [type, policy, peers] of externalPeers) {
   test(`the external port of a ${type} service with the network policy ${JSON.stringify(policy)}`, async () => {
     const values = { external: { enabled: true, type, domain: 'example.com' }, networkPolicy: { enabled: true, ...policy } };
-    const { ingress } = find(await render(JSON.stringify(values)), 'NetworkPolicy').spec as {
+    const { ingress } = find(await render(`${sasl}${stringify(values)}`), 'NetworkPolicy').spec as {
       ingress: { ports?: { port: string }[]; from?: object[] }[];
     };
     const external = ingress.filter(({ ports }) => ports?.some(({ port }) => port === 'external'));
@@ -323,7 +388,7 @@ test("the PrometheusRule has the plain alerts, restricted to the job of the rele
 });
 
 async function render(values: string, release = 'demo'): Promise<Manifest[]> {
-  const output = await run('helm', ['template', release, chart, '-n', 'events', '-f', '-'], values);
+  const output = await run('helm', ['template', release, chart, '-n', 'events', '-f', baseValuesFile, '-f', '-'], values);
   return parseAllDocuments(output).flatMap((document) => (document.toJS() ?? []) as Manifest | []);
 }
 

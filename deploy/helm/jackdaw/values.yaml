@@ -34,8 +34,10 @@ existingSecret: ''
 
 listeners:
   client:
-    # PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. SSL requires `tls`. To change it later, see docs/operate/kubernetes.md.
-    protocol: PLAINTEXT
+    # SASL_SSL, SASL_PLAINTEXT, SSL, or PLAINTEXT for a cluster without logins. SSL and SASL_SSL require `tls`.
+    # By default, a new cluster gets SASL_SSL if `tls` is set and SASL_PLAINTEXT otherwise, and an existing one keeps its protocol.
+    # Required with `helm template` and Argo CD. To change it later, see docs/operate/kubernetes.md.
+    protocol: ''
   extra:
     # SSL, SASL_PLAINTEXT or SASL_SSL adds a second listener on port 9094, for moving clients to another protocol.
     protocol: ''
@@ -108,10 +110,10 @@ allowUnsafeRestart: ''
 restoreMode: false
 
 # Topics and users to create on each install and upgrade. Existing ones are never changed or deleted.
+# A topic has three replicas, or one on each broker if there are fewer, unless you give it a replicationFactor.
 topics: []
 #  - name: orders
 #    partitions: 6
-#    replicationFactor: 3
 #    config: { retention.ms: 86400000 }
 users: []
 #  - name: billing
@@ -130,6 +132,10 @@ rack:
   enabled: false
 
 metrics:
+  # A cluster with logins shows the names of topics and groups only to the user `metrics`. By default, the chart generates that
+  # user's password. This names a secret that has it in the key `password`, with at least 16 characters. With `helm template` and
+  # Argo CD, the ServiceMonitor requires it.
+  existingSecret: ''
   serviceMonitor:
     enabled: false
     interval: 30s
@@ -145,12 +151,15 @@ metrics:
     enabled: false
     labels: { grafana_dashboard: '1' }
 
+# A policy that admits only brokers to the inter-broker port.
 networkPolicy:
-  enabled: false
+  # true or false. By default, the chart creates it if one of the lists below is set, or if the cluster requires logins and no
+  # other policy covers its pods.
+  enabled: null
   # Peers that may reach the client, admin, console and registry ports; include Prometheus. Defaults to all pods.
   clients: []
   # Further peers, usually ipBlocks, that may reach the external port. If this is empty, that port is open to all, unless `clients`
-  # has an ipBlock or external.type is ClusterIP: then `clients` restricts it too.
+  # has an ipBlock or external.type is ClusterIP: then `clients` restricts it too. Without logins, `clients` requires one of these.
   externalClients: []
 
 audit:
@@ -181,7 +190,7 @@ sso:
   userPrefix: ''
   # The claim for Group: ACLs.
   groupsClaim: ''
-  # Rejects tokens without that claim, so that no user can escape a DENY for their group.
+  # Rejects tokens without that claim. Otherwise they are accepted, and every DENY for a group applies to them.
   requireGroups: false
   # The console's client at the provider. It requires console.url.
   clientId: ''

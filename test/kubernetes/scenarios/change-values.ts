@@ -1,7 +1,7 @@
 /** Changes the values of a running cluster. Each change works, or is rejected before it has any effect. */
 import assert from 'node:assert/strict';
 import { Cluster, describeCluster } from '@jackdaw/client';
-import type { Values } from '../release.ts';
+import { withoutLogins, type Values } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
 /** The values that restart the brokers or add objects. The other scenarios cover listeners, auth, tls and the cluster's size. */
@@ -64,7 +64,7 @@ const rejectedChanges: readonly (readonly [string, RegExp, Values])[] = [
 export async function changeValues(trial: Trial): Promise<void> {
   const { release } = trial;
   await release.requireResources();
-  await release.install({ topics });
+  await release.install({ topics, ...withoutLogins });
   await trial.writeTo();
   await trial.online('helm test', () => release.helm('test', ['--logs']));
 

@@ -4,15 +4,20 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { topic } from '../load.ts';
+import { installServiceMonitorKind, monitoring, scrape, scrapeLogin } from '../prometheus.ts';
 import { chart, root, run } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
+import { expectLoginRequired } from './secure-by-default.ts';
 
 /** run.sh builds the image jackdaw:last-release from this commit. */
-const lastReleaseCommit = '88a1cfc9e';
+export const lastReleaseCommit = '88a1cfc9e';
 /** Release 0.3.0, whose chart truncated long names. */
 const oldCommit = '488844ea';
 
-/** The pods must stay on the nodes of their volumes, even if that is a single node, and no replica may move. */
+/**
+ * The cluster must stay open, although no value says so. The pods must stay on the nodes of their volumes, even if that is a
+ * single node, and no replica may move.
+ */
 export async function upgradeLastRelease(trial: Trial): Promise<void> {
   const { release } = trial;
   await withChartOf(lastReleaseCommit, (oldChart) => release.install({ topics, image: { tag: 'last-release' } }, oldChart));
@@ -23,10 +28,41 @@ export async function upgradeLastRelease(trial: Trial): Promise<void> {
   };
   const before = await placement();
 
-  await trial.online('upgrade from the last release', () => release.upgrade({ image: { tag: '' } }));
+  const acls = { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': true };
+  await trial.rejected('upgrade with ACLs and unauthenticated brokers', /brokers must authenticate to each other/, () =>
+    release.startUpgrade({ image: { tag: '' }, config: acls }),
+  );
+  await trial.online('upgrade from the last release', () => release.upgradeWithOnly({ topics }));
   assert.deepEqual(await placement(), before);
+  await release.jackdaw('topic', 'create', 'later');
+  assert.match(await release.jackdaw('topic', 'describe', 'later', '-o', 'kafka'), /ReplicationFactor: 3\b/);
   await trial.online('roll back to the last release', () => release.rollback(1));
   assert.deepEqual(await placement(), before);
+}
+
+/** Prometheus needed no login in the last release. It must keep the names, although the user's secret has no password for it. */
+export async function upgradeSecuredRelease(trial: Trial): Promise<void> {
+  const { release } = trial;
+  await installServiceMonitorKind(release);
+  const authority = await release.createTlsSecret('certificate');
+  await release.createSecret('logins', { 'admin-password': 'first', 'broker-password': 'second' });
+  const values = {
+    topics,
+    listeners: { client: { protocol: 'SASL_SSL' } },
+    tls: { secretName: 'certificate' },
+    auth: { existingSecret: 'logins' },
+    image: { tag: 'last-release' },
+    ...monitoring,
+  };
+  await withChartOf(lastReleaseCommit, (oldChart) => release.install(values, oldChart));
+  await trial.writeTo({ login: ['admin', 'first'], authority });
+
+  await trial.online('upgrade a secured cluster from the last release', () => release.upgrade({ image: { tag: '' } }));
+  await expectLoginRequired(release);
+  const name = new RegExp(`topic="${topic}"`);
+  assert.match((await scrape(release, { authority, login: await scrapeLogin(release) })).body, name);
+  assert.doesNotMatch((await scrape(release, { authority })).body, name);
+  await trial.online('roll back to the last release', () => release.rollback(1));
 }
 
 /** The old chart truncated long names without a hash. Such a release must keep its name, and so its volumes. */
@@ -48,7 +84,7 @@ export async function keepTruncatedName({ release }: Trial): Promise<void> {
   await expectName();
 }
 
-async function withChartOf(commit: string, use: (directory: string) => Promise<unknown>): Promise<void> {
+export async function withChartOf(commit: string, use: (directory: string) => Promise<unknown>): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-chart-'));
   try {
     await run('sh', ['-c', `git -C "$0" archive ${commit}:deploy/helm/jackdaw | tar -x -C "$1"`, root, directory]);

@@ -1,11 +1,12 @@
 /** Grows a single broker into a cluster with three voters, and then five. New pods must never form a second cluster. */
 import assert from 'node:assert/strict';
 import { topic } from '../load.ts';
+import { withoutLogins } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
 export async function growQuorum(trial: Trial): Promise<void> {
   const { release } = trial;
-  await release.install({ topics, replicaCount: 1, voters: 1 });
+  await release.install({ topics, ...withoutLogins, replicaCount: 1, voters: 1 });
   await trial.writeTo();
 
   await trial.withDowntime('1 to 3 voters', async () => {
@@ -32,7 +33,7 @@ export async function loseOnlyVoter({ release }: Trial): Promise<void> {
   const ephemeral = { replicaCount: 2, voters: 1, persistence: { enabled: false } };
   await assert.rejects(release.install(ephemeral), /the only voter loses the metadata/);
   const external = { enabled: true, type: 'NodePort', hosts: ['10.88.0.1'], nodePorts: [30190] };
-  await release.install({ topics, replicaCount: 1, voters: 1, external });
+  await release.install({ topics, ...withoutLogins, replicaCount: 1, voters: 1, external });
 
   await release.kubectl('create', 'service', 'nodeport', 'other', '--tcp=80', '--node-port=30191');
   const before = await release.fingerprint();

@@ -1,11 +1,11 @@
 /** A rolling restart must not lock clients out, or stop a broker while another is down. Repairs must still be possible. */
 import assert from 'node:assert/strict';
-import { run } from '../release.ts';
+import { run, withoutLogins } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
 export async function keepLogins(trial: Trial): Promise<void> {
   const { release } = trial;
-  await release.install({ topics, listeners: { client: { protocol: 'SASL_PLAINTEXT' } } });
+  await release.install({ topics });
   await trial.writeTo({ login: ['admin', await release.generatedPassword('admin')] });
 
   await trial.online('enable another SASL mechanism', async () => {
@@ -30,7 +30,7 @@ export async function keepLogins(trial: Trial): Promise<void> {
 export async function restartWithBrokerDown(trial: Trial): Promise<void> {
   const { release } = trial;
   const config = { 'log.retention.hours': 72 };
-  await release.install({ topics, image: { pullPolicy: 'Never' } });
+  await release.install({ topics, ...withoutLogins, image: { pullPolicy: 'Never' } });
   await trial.writeTo();
 
   await trial.online('repair a pod that cannot be scheduled', async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { expectDefined } from '@jackdaw/base';
 import { topic } from '../load.ts';
 import { power, spareNode, zoneOf } from '../nodes.ts';
-import { poll, timeout, type Release, type Values } from '../release.ts';
+import { poll, timeout, withoutLogins, type Release, type Values } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
 export async function drainNodes(trial: Trial): Promise<void> {
@@ -91,7 +91,7 @@ export async function loseNode(trial: Trial): Promise<void> {
 /** Turns racks on in a running cluster, in which two of four brokers share a zone. */
 export async function loseZone(trial: Trial): Promise<void> {
   const { release } = trial;
-  await release.install({ topics: [...topics, { name: 'others', partitions: 50 }] });
+  await release.install({ topics: [...topics, { name: 'others', partitions: 50 }], ...withoutLogins });
   assert.equal(new Set((await release.nodes()).map((node) => zoneOf.get(node))).size, 3);
   await trial.writeTo();
   const awaitBalance = (): Promise<unknown> =>
@@ -140,7 +140,7 @@ interface Balance {
 /** Also starts the load. Returns the node of each broker. */
 async function installOnThreeNodes(trial: Trial, values: Values = {}): Promise<string[]> {
   await trial.release.kubectl('cordon', spareNode);
-  await trial.release.install({ topics, ...values });
+  await trial.release.install({ topics, ...withoutLogins, ...values });
   await trial.writeTo();
   return await trial.release.nodes();
 }

@@ -1,11 +1,12 @@
 /** Adds and removes a broker. A broker that holds replicas is never removed, whatever goes wrong with the check. */
 import assert from 'node:assert/strict';
 import { topic } from '../load.ts';
+import { withoutLogins } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
 export async function resize(trial: Trial): Promise<void> {
   const { release } = trial;
-  await release.install({ topics });
+  await release.install({ topics, ...withoutLogins });
   await trial.writeTo();
 
   await trial.online('3 to 4 brokers', () => release.upgrade({ replicaCount: 4 }));

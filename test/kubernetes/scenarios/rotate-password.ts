@@ -4,7 +4,7 @@ import { topics, type Trial } from '../trial.ts';
 
 export async function rotatePassword(trial: Trial): Promise<void> {
   const { release } = trial;
-  await release.install({ topics, listeners: { client: { protocol: 'SASL_PLAINTEXT' } } });
+  await release.install({ topics });
   await trial.writeTo({ login: ['admin', await release.generatedPassword('admin')] });
   await trial.online('upgrade and roll back without a change', async () => {
     const before = await release.fingerprint();

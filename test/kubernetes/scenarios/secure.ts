@@ -4,12 +4,13 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
 import { topic } from '../load.ts';
+import { withoutLogins } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
 export async function secure(trial: Trial): Promise<void> {
   const { release } = trial;
   const config = { 'schema.registry.port': 8081 };
-  await release.install({ topics, config });
+  await release.install({ topics, config, ...withoutLogins });
   await trial.writeTo();
   // After a deletion, brokers no longer import admin from their config.
   await release.kubectl('exec', `${release.name}-0`, '--', 'sh', '-c', 'jackdaw user create old --password-file /etc/hostname');
@@ -57,7 +58,7 @@ export async function secure(trial: Trial): Promise<void> {
 
   await trial.withDowntime('uninstall and reinstall', async () => {
     await release.uninstall();
-    await release.install({ topics, config, tls, users, listeners: { client: { protocol: 'SASL_SSL' } } });
+    await release.install({ topics, config, tls, users });
   });
 
   await trial.online("upgrade after changing admin's password", async () => {

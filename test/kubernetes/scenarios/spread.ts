@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { lookup } from 'node:dns/promises';
 import { availableParallelism, totalmem } from 'node:os';
 import { spareNode, workers, zoneLabel } from '../nodes.ts';
-import type { Release } from '../release.ts';
+import { withoutLogins, type Release } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
 export async function spreadWithoutZones(trial: Trial): Promise<void> {
@@ -20,7 +20,7 @@ export async function spreadWithoutZones(trial: Trial): Promise<void> {
   await lookup(`${release.name}-3.${release.name}-brokers.${release.namespace}.svc.cluster.local`);
   await release.uninstall();
   await release.kubectl('delete', 'pvc', '--all');
-  await release.install({ topics });
+  await release.install({ topics, ...withoutLogins });
   assert.equal(new Set(await release.nodes()).size, 3);
 
   await trial.writeTo();

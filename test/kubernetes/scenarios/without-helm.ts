@@ -25,6 +25,9 @@ export async function applyTemplates(trial: Trial): Promise<void> {
   await trial.rejected('render without auth.existingSecret', /set auth.existingSecret/, () =>
     release.applyTemplate({ ...single, auth: {} }),
   );
+  await trial.rejected('render without a protocol', /set listeners.client.protocol/, () =>
+    release.applyTemplate({ ...single, listeners: {} }),
+  );
   await trial.online('apply again', async () => {
     const before = await release.fingerprint();
     await release.applyTemplate(single);

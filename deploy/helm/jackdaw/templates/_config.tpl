@@ -6,7 +6,7 @@
 {{- end -}}
 
 {{- define "jackdaw.interBrokerProtocol" -}}
-{{- $client := .Values.listeners.client.protocol -}}
+{{- $client := include "jackdaw.clientProtocol" . -}}
 {{- $default := ternary (include "jackdaw.extraProtocol" . | default $client) $client (eq $client "PLAINTEXT") -}}
 {{ dig "interBroker" "protocol" "" .Values.listeners | default $default }}
 {{- end -}}
@@ -17,11 +17,11 @@ do not authenticate.
 */}}
 {{- define "jackdaw.links" -}}
 {{- get (dict "PLAINTEXT" "none" "SASL_PLAINTEXT" "password") (include "jackdaw.interBrokerProtocol" .) | default "certificates" -}}
-{{- if and (eq .Values.listeners.client.protocol "PLAINTEXT") (include "jackdaw.extraProtocol" .) }}-optional{{ end -}}
+{{- if and (eq (include "jackdaw.clientProtocol" .) "PLAINTEXT") (include "jackdaw.extraProtocol" .) }}-optional{{ end -}}
 {{- end -}}
 
 {{- define "jackdaw.protocols" -}}
-{{ .Values.listeners.client.protocol }} {{ include "jackdaw.extraProtocol" . }} {{ include "jackdaw.interBrokerProtocol" . }}
+{{ include "jackdaw.clientProtocol" . }} {{ include "jackdaw.extraProtocol" . }} {{ include "jackdaw.interBrokerProtocol" . }}
 {{- end -}}
 
 {{- define "jackdaw.hasLogins" -}}
@@ -95,7 +95,7 @@ azure.workload.identity/use: "true"
 
 {{/* The configs that the chart sets, as a JSON map. They do not depend on replicaCount. */}}
 {{- define "jackdaw.chartConfig" -}}
-{{- $client := .Values.listeners.client.protocol -}}
+{{- $client := include "jackdaw.clientProtocol" . -}}
 {{- $interBroker := include "jackdaw.interBrokerProtocol" . -}}
 {{- $protocols := dict "CLIENT" $client "CONTROLLER" $interBroker -}}
 {{- $listeners := list "CLIENT://:9092" "CONTROLLER://:9093" -}}
@@ -211,7 +211,7 @@ A client config for the CLI in the pods. Takes `root` and `user`. It also names 
 dead node, or have no ready pod.
 */}}
 {{- define "jackdaw.profile" -}}
-{{- $protocol := .root.Values.listeners.client.protocol -}}
+{{- $protocol := include "jackdaw.clientProtocol" .root -}}
 {{- $root := .root -}}
 bootstrap.servers={{ include "jackdaw.host" $root }}:9092
 {{- range until (min 3 (int $root.Values.voters) | int) }},{{ include "jackdaw.fullname" $root }}-{{ . }}.{{ include "jackdaw.domain" $root }}:9092{{ end }}

@@ -114,9 +114,10 @@ reject() {
 {{ include "jackdaw.connect" . }}
 
 version=$(jackdaw --version | cut -d' ' -f2)
-case $version in
-  0.[0-7].*) reject "this chart needs Jackdaw 0.8.0 or later, but the image has $version. Set image.tag={{ .Chart.AppVersion }}." ;;
-esac
+{{- /* The chart relies on its release's defaults. An earlier broker would keep one copy of each new topic, for example. */}}
+{{- $oldest := regexFind `^\d+\.\d+` .Chart.AppVersion }}
+printf '%s\n' {{ $oldest }} "$version" | sort -VC ||
+  reject "this chart needs Jackdaw {{ $oldest }} or later, but the image has $version. Set image.tag={{ .Chart.AppVersion }}."
 if [ -n "${KUBERNETES_SERVICE_HOST:-}" ] && ! getent hosts kubernetes.default.svc.{{ .Values.clusterDomain }} > /dev/null; then
   reject "names in clusterDomain={{ .Values.clusterDomain }} do not resolve. This pod has: $(grep ^search /etc/resolv.conf)"
 fi
@@ -307,7 +308,7 @@ until connect && has_all_brokers; do sleep 2; done
 for id in $brokers; do
   [ "$id" -lt {{ $count }} ] || retry jackdaw broker remove "$id" --yes
 done
-{{- if and (hasPrefix "SASL_" (include "jackdaw.extraProtocol" .)) (not (hasPrefix "SASL_" .Values.listeners.client.protocol)) }}
+{{- if and (hasPrefix "SASL_" (include "jackdaw.extraProtocol" .)) (not (hasPrefix "SASL_" (include "jackdaw.clientProtocol" .))) }}
 # Brokers do not import these users into a cluster from which a user has been deleted.
 retry create_user admin /run/secrets/jackdaw/logins/admin-password
 retry create_user broker /run/secrets/jackdaw/logins/broker-password

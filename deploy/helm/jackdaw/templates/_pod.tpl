@@ -23,15 +23,20 @@ bound to another broker's node must still be scheduled.
 {{- set $affinity "podAntiAffinity" $apart | toYaml -}}
 {{- end -}}
 
+{{- define "jackdaw.podLabels" -}}
+{{ include "jackdaw.strings" (list .Values.commonLabels .Values.podLabels (include "jackdaw.storeLabels" . | fromYaml) (include "jackdaw.selector" . | fromYaml)) }}
+{{- end -}}
+
 {{/* The brokers' pod template. */}}
 {{- define "jackdaw.pod" -}}
 {{- /* A change to anything that a broker reads at startup must restart it. */}}
 {{- $startup := list (include "jackdaw.properties" .) (include "jackdaw.start" .) }}
 {{- with include "jackdaw.secretProxy" . }}{{ $startup = append $startup . }}{{ end }}
+{{- with include "jackdaw.generatedMetricsPassword" . }}{{ $startup = append $startup . }}{{ end }}
 {{- if .Values.external.enabled }}{{ $startup = append $startup (pick .Values.external "type" "domain" "hosts" "nodePorts") }}{{ end -}}
 metadata:
   labels:
-    {{- include "jackdaw.strings" (list .Values.commonLabels .Values.podLabels (include "jackdaw.storeLabels" . | fromYaml) (include "jackdaw.selector" . | fromYaml)) | nindent 4 }}
+    {{- include "jackdaw.podLabels" . | nindent 4 }}
   annotations:
     {{- include "jackdaw.strings" (list .Values.commonAnnotations .Values.podAnnotations (dict "checksum/config" (toJson $startup | sha256sum))) | nindent 4 }}
 spec:
@@ -76,6 +81,11 @@ spec:
         # The secret has this key only during a rotation.
         - name: JACKDAW_INTER_BROKER_PREVIOUS_PASSWORD
           valueFrom: { secretKeyRef: { name: {{ include "jackdaw.authSecret" . | quote }}, key: previous-broker-password, optional: true } }
+        {{- end }}
+        {{- with include "jackdaw.metricsSecret" . }}
+        # A missing secret raises an alert, and must not keep a broker from starting.
+        - name: JACKDAW_METRICS_PASSWORD
+          valueFrom: { secretKeyRef: { name: {{ quote . }}, key: password, optional: true } }
         {{- end }}
         {{- if .Values.rack.enabled }}
         - name: JACKDAW_BROKER_RACK

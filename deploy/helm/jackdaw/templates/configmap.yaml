@@ -109,7 +109,7 @@ data:
   # Client configs for the CLI inside the pods.
   cluster.properties: |
     {{- include "jackdaw.profile" (dict "root" . "user" "admin") | nindent 4 }}
-  {{- if hasPrefix "SASL_" .Values.listeners.client.protocol }}
+  {{- if hasPrefix "SASL_" (include "jackdaw.clientProtocol" .) }}
   broker.properties: |
     {{- include "jackdaw.profile" (dict "root" . "user" "broker") | nindent 4 }}
   {{- end }}
@@ -122,6 +122,16 @@ data:
     installed_restore_mode={{ not (empty .Values.restoreMode) }}
     installed_links={{ include "jackdaw.links" . }}
     installed_storage={{ include "jackdaw.shellQuote" (include "jackdaw.storage" .) | indent 4 | trim }}
+{{- if and .Values.persistence.enabled (include "jackdaw.canLookUp" .) }}
+---
+# This outlives the release, so that an installation over its volumes gets the same protocol.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "jackdaw.metadata" (dict "root" . "name" (printf "%s-protocol" (include "jackdaw.fullname" .)) "annotations" (dict "helm.sh/resource-policy" "keep")) | nindent 2 }}
+data:
+  client: {{ include "jackdaw.clientProtocol" . }}
+{{- end }}
 {{- if .Values.external.enabled }}
 ---
 apiVersion: v1

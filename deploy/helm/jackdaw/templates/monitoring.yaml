@@ -14,6 +14,11 @@ spec:
     - port: admin
       interval: {{ $metrics.serviceMonitor.interval }}
       scheme: {{ include "jackdaw.scheme" . | lower }}
+      {{- with include "jackdaw.metricsSecret" . }}
+      basicAuth:
+        username: { name: {{ include "jackdaw.fullname" $ }}-metrics, key: username }
+        password: { name: {{ quote . }}, key: password }
+      {{- end }}
       {{- if include "jackdaw.hasTls" . }}
       tlsConfig:
         ca: { secret: { name: {{ include "jackdaw.tlsSecret" . | quote }}, key: ca.crt } }

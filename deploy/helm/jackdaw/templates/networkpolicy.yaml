@@ -1,4 +1,4 @@
-{{- if .Values.networkPolicy.enabled }}
+{{- if include "jackdaw.hasNetworkPolicy" . }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -25,6 +25,11 @@ spec:
         {{- end }}
         {{- if include "jackdaw.registryPort" . }}
         - port: registry
+        {{- end }}
+        {{- if not (or .Values.networkPolicy.enabled .Values.networkPolicy.clients .Values.networkPolicy.externalClients) }}
+        # By default, only the inter-broker port is closed. Sidecars may listen on any other.
+        - { port: 1, endPort: 9092 }
+        - { port: 9094, endPort: 65535 }
         {{- end }}
       {{- with .Values.networkPolicy.clients }}
       from:

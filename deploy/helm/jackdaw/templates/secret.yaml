@@ -10,6 +10,20 @@ data:
   {{ $key }}: {{ b64enc $password | quote }}
   {{- end }}
 {{- end }}
+{{- if include "jackdaw.metricsSecret" . }}
+---
+# The login for /metrics. A ServiceMonitor takes even the user's name from a secret.
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "jackdaw.metadata" (dict "root" . "name" (printf "%s-metrics" (include "jackdaw.fullname" .)) "annotations" (dict "helm.sh/resource-policy" "keep")) | nindent 2 }}
+type: Opaque
+data:
+  username: {{ b64enc "metrics" | quote }}
+  {{- with include "jackdaw.generatedMetricsPassword" . }}
+  password: {{ b64enc . | quote }}
+  {{- end }}
+{{- end }}
 {{- with include "jackdaw.secretProxy" . }}
 ---
 apiVersion: v1

@@ -1,7 +1,7 @@
 {{- /* Rejects configs, variables and volumes that would break or bypass what the chart sets up. */ -}}
 {{- $config := include "jackdaw.flatten" .Values.config | fromJson }}
 {{- $chartConfig := include "jackdaw.chartConfig" . | fromJson }}
-{{- $client := .Values.listeners.client.protocol }}
+{{- $client := include "jackdaw.clientProtocol" . }}
 
 {{- /* Maps a pattern of reserved keys to the reason and the alternative. */}}
 {{- $reserved := dict
@@ -13,6 +13,7 @@
   `log\.dirs?|data\.dir` "the data is on the volume that the value persistence defines"
   `cordoned\.log\.dirs` "it would apply to all brokers, unlike `jackdaw broker config set ID`"
   `admin\.(host|port|security\.protocol)|listener\.name\.admin\.ssl\.client\.auth` "the probes depend on the admin port"
+  `jackdaw\.metrics\.password` "the chart generates it, or takes it from metrics.existingSecret"
   `jackdaw\.machine` "a broker's machine is its Kubernetes node"
 }}
 {{- if ne (get $config "schema.registry.host") "0.0.0.0" }}
@@ -50,14 +51,19 @@
 {{- /* Without SASL, the jobs are anonymous, or have the principal of the brokers' certificate. */}}
 {{- if and (get $config "authorizer.class.name") (not (hasPrefix "SASL_" $client)) (ne (get $config "allow.everyone.if.no.acl.found" | lower) "true") }}
 {{- $superUsers := get $config "super.users" }}
-{{- $clientAuth := get $config "listener.name.client.ssl.client.auth" | default (get $config "ssl.client.auth") | lower }}
-{{- if and (eq $client "SSL") (eq $clientAuth "required") }}
+{{- if include "jackdaw.requiresLogin" . }}
 {{- if not $superUsers }}
 {{- fail "authorizer.class.name would lock out the chart's jobs: add the principal of the brokers' certificate to super.users" }}
 {{- end }}
 {{- else if not (contains "User:ANONYMOUS" $superUsers) }}
 {{- fail (printf "authorizer.class.name would lock out the chart's jobs, which are anonymous under %s: remove it, and use SASL_SSL or SASL_PLAINTEXT, which enforce ACLs" $client) }}
 {{- end }}
+{{- end }}
+
+{{- /* The brokers would not start with this config. A single broker does, and admits no other node. */}}
+{{- $isTrusted := eq (get $config "jackdaw.inter.broker.network.trusted" | lower) "true" }}
+{{- if and (include "jackdaw.isSecured" .) (eq (include "jackdaw.links" .) "none") (gt (int .Values.replicaCount) 1) (not $isTrusted) }}
+{{- fail "with authorizer.class.name, brokers must authenticate to each other, or any pod could join as a broker and bypass the ACLs: use SASL_SSL or SASL_PLAINTEXT, as in \"Secure a running cluster\" in docs/operate/kubernetes.md. If a network policy admits only brokers to port 9093, as networkPolicy.enabled=true does, you can set jackdaw.inter.broker.network.trusted: true in config instead" }}
 {{- end }}
 
 {{- $heartbeatMs := get $config "broker.heartbeat.interval.ms" | default "2000" | atoi }}
@@ -78,7 +84,7 @@
 {{- range $pattern, $reason := $reserved }}
 {{- if regexMatch (printf "^(%s)$" $pattern) $key }}{{ fail (printf "extraEnv cannot set %s, because %s: remove it" $variable $reason) }}{{ end }}
 {{- end }}
-{{- if regexMatch `(^|\.)(sasl\.enabled\.mechanisms|ssl\.client\.auth|super\.users|authorizer\.class\.name|allow\.everyone\.if\.no\.acl\.found|schema\.registry\.port|metadata\.log\.dir)$` $key }}
+{{- if regexMatch `(^|\.)(sasl\.enabled\.mechanisms|ssl\.client\.auth|super\.users|authorizer\.class\.name|allow\.everyone\.if\.no\.acl\.found|inter\.broker\.network\.trusted|schema\.registry\.port|metadata\.log\.dir)$` $key }}
 {{- fail (printf "extraEnv cannot set %s, because the chart must know its value: set %s in config" $variable $key) }}
 {{- end }}
 {{- end }}

@@ -38,12 +38,54 @@
 {{- fail "without access to the cluster, as with helm template or Argo CD, every run would generate new passwords: set auth.existingSecret to a secret with the keys admin-password and broker-password, or use --dry-run=server" }}
 {{- end }}
 
+{{- if and .Values.metrics.serviceMonitor.enabled (include "jackdaw.isSecured" .) (not (include "jackdaw.metricsSecret" .)) }}
+{{- fail "Prometheus needs a login to see the names of topics and groups, and without access to the cluster, as with helm template or Argo CD, the chart cannot generate one: set metrics.existingSecret to a secret whose key password has at least 16 characters" }}
+{{- end }}
+{{- with .Values.metrics.existingSecret }}
+{{- $length := lookup "v1" "Secret" $.Release.Namespace . | dig "data" "password" "" | b64dec | trim | len }}
+{{- if eq . (printf "%s-metrics" $name) }}
+{{- fail (printf "metrics.existingSecret is %s, which is the name of a secret of the chart: choose another name" .) }}
+{{- else if and (gt $length 0) (lt $length 16) }}
+{{- fail (printf "the password in the secret %s has %d characters, and brokers require at least 16: choose a longer one" . $length) }}
+{{- end }}
+{{- end }}
+
+{{- /* The chart's own choice of a protocol must not expose anything. A protocol that the user has set is the user's decision. */}}
+{{- $protocol := include "jackdaw.clientProtocol" . }}
+{{- if not .Values.listeners.client.protocol }}
+{{- $hasTls := include "jackdaw.hasTls" . }}
+{{- /* The chart never chooses SSL, so values have been dropped. The one that requires certificates may be among them. */}}
+{{- if eq $protocol "SSL" }}
+{{- fail "this cluster has the protocol SSL, whose logins depend on config: set listeners.client.protocol=SSL, and keep any ssl.client.auth that the cluster has had" }}
+{{- end }}
+{{- if and (or .Values.tls.secretName .Values.tls.issuerRef) (not $hasTls) }}
+{{- fail (printf "the certificate would not be used, because this cluster keeps its protocol %s: see \"Secure a running cluster\" in docs/operate/kubernetes.md" $protocol) }}
+{{- end }}
+{{- $exposure := "" }}
+{{- if .Values.external.enabled }}
+{{- $exposure = "external clients would send records" }}
+{{- else if regexMatch `(?mi)^\S*sasl\.enabled\.mechanisms=.*(PLAIN|OAUTHBEARER)` (include "jackdaw.properties" .) }}
+{{- $exposure = "PLAIN and single sign-on would send passwords and tokens" }}
+{{- else if and (include "jackdaw.registryPort" .) (not $hasTls) }}
+{{- $exposure = "clients of the schema registry and the HTTP gateway would send passwords" }}
+{{- else if and (include "jackdaw.consolePort" .) (has .Values.console.service.type (list "NodePort" "LoadBalancer")) (not $hasTls) }}
+{{- $exposure = "users of the console would send passwords" }}
+{{- end }}
+{{- if and $exposure (eq $protocol "SASL_PLAINTEXT") }}
+{{- fail (printf "without TLS, %s unencrypted: set tls.secretName or tls.issuerRef, or follow \"Secure a running cluster\" in docs/operate/kubernetes.md if the cluster exists. To go without encryption, set listeners.client.protocol=SASL_PLAINTEXT" $exposure) }}
+{{- end }}
+{{- end }}
+
+{{- if and (include "jackdaw.hasNetworkPolicy" .) .Values.networkPolicy.clients .Values.external.enabled (not (include "jackdaw.externalPeers" .)) (not (include "jackdaw.requiresLogin" .)) }}
+{{- fail "networkPolicy.clients does not restrict the external port, so anyone could read all records there: list the addresses of external clients in networkPolicy.externalClients, such as { ipBlock: { cidr: 10.0.0.0/8 } }" }}
+{{- end }}
+
 {{- $sso := .Values.sso | default dict }}
 {{- $ssoKeys := list $sso.clientSecretKey $sso.caKey | compact }}
 {{- if values $sso | compact }}
 {{- if not (and $sso.issuer $sso.jwksUrl $sso.audience) }}
 {{- fail "single sign-on needs all of sso.issuer, sso.jwksUrl and sso.audience" }}
-{{- else if not (hasPrefix "SASL_" .Values.listeners.client.protocol) }}
+{{- else if not (hasPrefix "SASL_" $protocol) }}
 {{- fail "single sign-on needs SASL: set listeners.client.protocol=SASL_SSL" }}
 {{- else if and $sso.clientId (not (contains "jackdaw.console.url=" (include "jackdaw.properties" .))) }}
 {{- fail "sso.clientId needs the address to which the provider redirects users: set console.url" }}
@@ -118,6 +160,7 @@
 {{- /* A restarted broker must find its secrets, and still trust the others. A cluster that is down may get any secret. */}}
 {{- if .status.readyReplicas }}
 {{- $needed := list (list "existingSecret" $.Values.existingSecret (concat $ssoKeys $storeKeys)) }}
+{{- $needed = append $needed (list "metrics.existingSecret" $.Values.metrics.existingSecret (list "password")) }}
 {{- if include "jackdaw.hasLogins" $ }}
 {{- $needed = append $needed (list "auth.existingSecret" $.Values.auth.existingSecret (list "admin-password" "broker-password")) }}
 {{- end }}

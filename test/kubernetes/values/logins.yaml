@@ -1,1 +1,0 @@
-listeners: { client: { protocol: SASL_PLAINTEXT } }

@@ -1,0 +1,1 @@
+listeners: { client: { protocol: PLAINTEXT } }
