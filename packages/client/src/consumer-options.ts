@@ -17,7 +17,10 @@ export interface ConsumerOptions {
   readonly maxBytes?: number;
   /** The maximum bytes per partition in a fetch response. Default 1 MiB. */
   readonly maxPartitionBytes?: number;
-  /** The offset reset policy when the position is out of range. Default "latest". */
+  /**
+   * The offset reset policy. By default, a position that is out of range moves to the nearest end of the log, so that no
+   * remaining record is skipped, and a group without a committed offset starts at the end.
+   */
   readonly autoOffsetReset?: 'earliest' | 'latest' | 'none';
   /** Called when a position is out of range, before `autoOffsetReset` applies. */
   readonly onOffsetOutOfRange?: (partition: TopicPartition, offset: number) => void;
@@ -51,6 +54,10 @@ export interface GroupConsumerOptions extends ConsumerOptions {
   /** Commits the positions every `autoCommitIntervalMs` and on close. Default true. */
   readonly autoCommit?: boolean;
   readonly autoCommitIntervalMs?: number;
+  /**
+   * Returns a partition's first record that `poll` has returned but the application may not have processed. No commit passes it.
+   */
+  readonly firstUnprocessedOffset?: (partition: TopicPartition) => number | undefined;
   /** Called after each successful commit with the committed offsets. */
   readonly onCommitted?: (offsets: readonly (TopicPartition & { readonly offset: number })[]) => void;
   /** Called after a rebalance, before the first record of the new assignment. */

@@ -26,8 +26,8 @@ import { sleepUnlessAborted } from './sleep.ts';
 
 interface PartitionState extends TopicPartition {
   readonly key: string;
-  /** The requested start position, until it has been resolved to an offset. */
-  start: StartPosition | undefined;
+  /** The requested start position, until it has been resolved to an offset. `nearest` clamps `fetchOffset` to the log. */
+  start: StartPosition | 'nearest' | undefined;
   /** The offset of the next fetch. Valid only when `start` is undefined. */
   fetchOffset: number;
   buffered: ConsumedRecord[];
@@ -56,7 +56,8 @@ let nextLane = 1;
 export class Consumer {
   readonly #cluster: Cluster;
   readonly #platform: ClientPlatform;
-  readonly #options: Required<Omit<ConsumerOptions, 'decode'>>;
+  readonly #options: Required<Omit<ConsumerOptions, 'decode' | 'autoOffsetReset'>>;
+  readonly #autoOffsetReset: ConsumerOptions['autoOffsetReset'];
   readonly #decode: ConsumerOptions['decode'];
   readonly #lane = `fetch-${nextLane++}`;
   #partitions = new Map<string, PartitionState>();
@@ -78,11 +79,11 @@ export class Consumer {
       minBytes: options.minBytes ?? 1,
       maxBytes: options.maxBytes ?? 50 * 1024 * 1024,
       maxPartitionBytes: options.maxPartitionBytes ?? 1024 * 1024,
-      autoOffsetReset: options.autoOffsetReset ?? 'latest',
       maxPollRecords: options.maxPollRecords ?? 500,
       rack: options.rack ?? '',
       onOffsetOutOfRange: options.onOffsetOutOfRange ?? (() => undefined),
     };
+    this.#autoOffsetReset = options.autoOffsetReset;
     this.#decode = options.decode;
   }
 
@@ -240,10 +241,13 @@ export class Consumer {
 
   async #resolveStarts(states: readonly PartitionState[]): Promise<void> {
     const queries: { state: PartitionState; at: Exclude<StartPosition, number> }[] = [];
+    const outOfRange: PartitionState[] = [];
     for (const state of states) {
       if (typeof state.start === 'number') moveTo(state, state.start);
+      else if (state.start === 'nearest') outOfRange.push(state);
       else if (state.start !== undefined) queries.push({ state, at: state.start });
     }
+    if (outOfRange.length > 0) await this.#clampToLog(outOfRange);
     if (queries.length === 0) return;
     const options = { isolationLevel: this.#options.isolationLevel, signal: this.#closing.signal };
     const found = await listOffsets(
@@ -262,6 +266,16 @@ export class Consumer {
       // No record is at or after the timestamp, so start at the end of the log.
       moveTo(query.state, offset >= 0 ? offset : (ends[afterEnd.indexOf(query)]?.offset ?? 0));
     });
+  }
+
+  async #clampToLog(states: readonly PartitionState[]): Promise<void> {
+    const options = { isolationLevel: this.#options.isolationLevel, signal: this.#closing.signal };
+    const offsetsAt = async (at: 'earliest' | 'latest'): Promise<number[]> => {
+      const queries = states.map(({ topic, partition }) => ({ topic, partition, at }));
+      return (await listOffsets(this.#cluster, queries, options)).map(({ offset }) => offset);
+    };
+    const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')]);
+    for (const [i, state] of states.entries()) moveTo(state, Math.max(starts[i] ?? 0, Math.min(state.fetchOffset, ends[i] ?? 0)));
   }
 
   async #fetch(leader: number, states: readonly PartitionState[]): Promise<void> {
@@ -359,8 +373,8 @@ export class Consumer {
   #onPartitionError(state: PartitionState, errorCode: number, asked: number): void {
     const { topic, partition } = state;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      const { autoOffsetReset, onOffsetOutOfRange } = this.#options;
-      onOffsetOutOfRange({ topic, partition }, state.fetchOffset);
+      const autoOffsetReset = this.#autoOffsetReset ?? 'nearest';
+      this.#options.onOffsetOutOfRange({ topic, partition }, state.fetchOffset);
       if (autoOffsetReset === 'none')
         this.#failure = new KafkaError(errorCode, `${topic}-${partition}: offset ${state.fetchOffset} is out of range`);
       else state.start = autoOffsetReset;

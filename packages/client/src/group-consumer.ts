@@ -117,7 +117,8 @@ export class GroupConsumer {
     this.#lastCommitMs = this.#nowMs();
     const offsets = this.#consumer.assignment.flatMap(({ topic, partition }) => {
       const offset = this.#consumer.position(topic, partition);
-      return offset === undefined ? [] : [{ topic, partition, offset }];
+      const limit = this.#options.firstUnprocessedOffset?.({ topic, partition }) ?? Infinity;
+      return offset === undefined ? [] : [{ topic, partition, offset: Math.min(offset, limit) }];
     });
     if (offsets.length === 0 || !this.#isMember) return;
     const member: CommitMember = {

@@ -51,10 +51,16 @@ export interface SourceOptions {
   readonly warn: (text: string) => void;
 }
 
-/** Returns the consumer options for continuing, with a warning, when a position is outside the log. */
-export function resetWithWarning(autoOffsetReset: 'earliest' | 'latest', warn: SourceOptions['warn']): ConsumerOptions {
+/**
+ * Returns the consumer options for continuing, with a warning, when a position is outside the log. With `nearest`, the consumer
+ * skips no remaining record, but a new group starts at the end.
+ */
+export function resetWithWarning(
+  autoOffsetReset: 'earliest' | 'latest' | 'nearest',
+  warn: SourceOptions['warn'],
+): ConsumerOptions {
   return {
-    autoOffsetReset,
+    ...(autoOffsetReset !== 'nearest' && { autoOffsetReset }),
     onOffsetOutOfRange: ({ topic, partition }, offset) =>
       warn(
         `${topic}-${partition} no longer has offset ${offset}; records may be missing. Reset to the ${autoOffsetReset} offset`,
@@ -114,7 +120,7 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
   const missing = known.topics.filter((topic) => topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   return groupSource(
     cluster,
-    { groupId, topics, isolationLevel, ...resetWithWarning(start, options.warn) },
+    { groupId, topics, isolationLevel, ...resetWithWarning(start === 'latest' ? 'nearest' : start, options.warn) },
     missing.map((topic) => `topic "${topic.name}" does not exist; waiting for it to be created`),
   );
 }

@@ -1,11 +1,15 @@
 /**
  * A REST API consumer instance, with its options, subscription and record source. Its requests run sequentially.
+ *
+ * As in Kafka's Java consumer, records count as processed once the client reads again, commits, or closes its consumer. No
+ * automatic commit includes them before that, so the last batch of a client that has crashed is delivered again.
  */
 import { pushAll } from '@jackdaw/base';
 import {
   commitOffsets,
   KafkaError,
   listOffsets,
+  partitionKey,
   sleepUnlessAborted,
   type Cluster,
   type ConsumedRecord,
@@ -18,7 +22,7 @@ import type { GatewayHost, TopicPattern } from '../host.ts';
 import type { DataFormat } from '../records/data-formats.ts';
 import { isPrefetchFull, type PrefetchBuffer, type PrefetchBuffers } from '../records/prefetch-buffers.ts';
 import { retainedBytesOf } from '../records/record-decoder.ts';
-import { memberOf, readerOf, type RecordSource, type SourceOptions } from './record-source.ts';
+import { memberOf, readerOf, type RecordSource, type SourceOptions, type SourceSettings } from './record-source.ts';
 
 export interface InstanceOptions {
   readonly group: string;
@@ -28,7 +32,7 @@ export interface InstanceOptions {
   /** A read waits up to `timeoutMs` for this many bytes. */
   readonly minBytes: number;
   readonly timeoutMs: number;
-  readonly source: SourceOptions;
+  readonly source: SourceSettings;
 }
 
 export interface Subscription {
@@ -64,6 +68,8 @@ const patternMs = 5_000;
  */
 const maxReadBytes = 8 * 1024 * 1024;
 
+let nextLane = 1;
+
 export type RecordPosition = Pick<ConsumedRecord, 'topic' | 'partition' | 'offset'>;
 
 /** The position of each partition's first record, by "topic/partition". */
@@ -86,6 +92,8 @@ export class ConsumerInstance {
   readonly #host: GatewayHost;
   readonly #buffer: PrefetchBuffer;
   readonly #sourceOptions: SourceOptions;
+  /** The first offset that the latest read has taken from each partition, by `partitionKey`. */
+  readonly #unprocessed = new Map<string, number>();
   #isClosed = false;
   #source: RecordSource | null = null;
   #subscription: Subscription | null = null;
@@ -101,7 +109,12 @@ export class ConsumerInstance {
       lastActiveMs: () => this.usedMs,
       onEvicted: () => this.#dropPrefetched(),
     });
-    this.#sourceOptions = { ...options.source, decode: this.#buffer.decode };
+    this.#sourceOptions = {
+      ...options.source,
+      decode: this.#buffer.decode,
+      firstUnprocessedOffset: ({ topic, partition }) => this.#unprocessed.get(partitionKey(topic, partition)),
+      commitLane: `commit-${nextLane++}`,
+    };
     this.#host = host;
     this.cluster = cluster;
     this.options = options;
@@ -138,25 +151,38 @@ export class ConsumerInstance {
 
   async subscribe(subscription: Subscription): Promise<void> {
     if (this.#source !== null && this.#subscription === null) throw exclusive();
+    this.markProcessed();
     await this.#drop();
     this.#subscription = subscription;
     this.#matchedMs = Number.NEGATIVE_INFINITY;
   }
 
   async unsubscribe(): Promise<void> {
+    this.markProcessed();
     await this.#drop();
     this.#subscription = null;
   }
 
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
     if (this.#subscription !== null) throw exclusive();
+    this.markProcessed();
     await this.#drop();
     if (partitions.length > 0) this.#source = await readerOf(this.cluster, partitions, this.#sourceOptions);
     if (this.#isClosed) await this.#drop();
   }
 
+  /** Lets automatic commits include the records that the client has received. */
+  markProcessed(): void {
+    this.#unprocessed.clear();
+  }
+
   /** Throws a RestError when the partition is not assigned. */
   seek({ topic, partition }: TopicPartition, offset: number): void {
+    this.#moveTo({ topic, partition }, offset);
+    this.#unprocessed.delete(partitionKey(topic, partition));
+  }
+
+  #moveTo({ topic, partition }: TopicPartition, offset: number): void {
     try {
       if (this.#source === null) throw new RangeError(`${topic}-${partition} is not assigned`);
       this.#source.seek(topic, partition, offset);
@@ -172,16 +198,25 @@ export class ConsumerInstance {
   async commit(offsets: readonly OffsetToCommit[] | null): Promise<void> {
     const source = this.#source;
     if (offsets === null) {
+      this.markProcessed();
       await source?.commit();
       return;
     }
     const member = source?.member;
-    const outcomes = await commitOffsets(this.cluster, this.options.group, { offsets, ...(member !== undefined && { member }) });
+    const outcomes = await commitOffsets(this.cluster, this.options.group, {
+      offsets,
+      ...(member === undefined ? { lane: this.#sourceOptions.commitLane } : { member }),
+    });
     for (const { error } of outcomes) if (error !== undefined) throw error;
+    for (const { topic, partition, offset } of offsets) {
+      const key = partitionKey(topic, partition);
+      if (this.#unprocessed.has(key)) this.#unprocessed.set(key, offset);
+    }
   }
 
   async read({ timeoutMs, maxBytes, scope }: ReadLimits): Promise<ConsumedRecord[]> {
     const { signal } = scope;
+    this.markProcessed();
     const endMs = this.#host.clock.monotonicMs() + timeoutMs;
     const source = await this.#sourceFor(() => signal.aborted || this.#host.clock.monotonicMs() > endMs + maxOverdueMs);
     const taken: ConsumedRecord[] = [];
@@ -204,6 +239,10 @@ export class ConsumerInstance {
           return null;
         });
         if (records === null) continue;
+        for (const { topic, partition, offset } of firstPositions(records).values()) {
+          const key = partitionKey(topic, partition);
+          if (!this.#unprocessed.has(key)) this.#unprocessed.set(key, offset);
+        }
         const fitting = records.slice(0, countWithin(records, maxBytes - bytes, taken.length === 0));
         pushAll(taken, fitting);
         const fittingBytes = fitting.reduce((sum, record) => sum + retainedBytesOf(record), 0);
@@ -233,7 +272,7 @@ export class ConsumerInstance {
     const first = firstPositions(records);
     const held = new Set(this.assignment.map(({ topic, partition }) => `${topic}/${partition}`));
     // Skip partitions that have moved to another member, which resumes from the last commit.
-    for (const [key, record] of first) if (held.has(key)) this.seek(record, record.offset);
+    for (const [key, record] of first) if (held.has(key)) this.#moveTo(record, record.offset);
   }
 
   async close(): Promise<void> {
@@ -314,6 +353,7 @@ export class ConsumerInstance {
     this.#topics = [];
     this.#buffer.clear();
     await source?.close();
+    this.cluster.closeLane(this.#sourceOptions.commitLane);
   }
 }
 

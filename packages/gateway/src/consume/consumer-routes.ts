@@ -28,7 +28,10 @@ export const consumerRoutes: readonly Route[] = [
     method: 'DELETE',
     path: base,
     handle: async (call) => {
-      await call.consumers.delete(instanceOf(call));
+      const instance = instanceOf(call);
+      // The client cannot have processed the records of a read that is still running.
+      if (!instance.isBusy) instance.markProcessed();
+      await call.consumers.delete(instance);
       return noContent;
     },
   },

@@ -42,7 +42,9 @@ export function instanceOptionsOf({ parameters, user, host }: Call, fields: Fiel
     source: {
       groupId: group,
       autoCommit: choice(fields, 'auto.commit.enable', ['true', 'false']) === 'true',
-      autoOffsetReset: choice(fields, 'auto.offset.reset', ['latest', 'earliest', 'none']),
+      ...((fields['auto.offset.reset'] ?? null) !== null && {
+        autoOffsetReset: choice(fields, 'auto.offset.reset', ['latest', 'earliest', 'none']),
+      }),
       maxBytes,
       maxPartitionBytes,
     },

@@ -23,15 +23,21 @@ export interface RecordSource {
   seek(topic: string, partition: number, offset: number): void;
   /** Returns undefined until the start position is known. */
   position(topic: string, partition: number): number | undefined;
-  /** Commits the current positions, which reflect both `poll` and `seek`. */
+  /** Commits the current positions, which reflect both `poll` and `seek`, but no record from `firstUnprocessedOffset` on. */
   commit(): Promise<void>;
   interrupt(): void;
   close(): Promise<void>;
 }
 
-export interface SourceOptions extends ConsumerOptions {
+export interface SourceSettings extends ConsumerOptions {
   readonly groupId: string;
   readonly autoCommit: boolean;
+}
+
+export interface SourceOptions extends SourceSettings {
+  readonly firstUnprocessedOffset: (partition: TopicPartition) => number | undefined;
+  /** The connection for commits without a member. The coordinator rejects a reset of their partitions while it is open. */
+  readonly commitLane: string;
 }
 
 const autoCommitIntervalMs = 5_000;
@@ -90,13 +96,15 @@ class PartitionReader implements RecordSource {
   }
 
   async commit(): Promise<void> {
+    const { groupId, firstUnprocessedOffset, commitLane: lane } = this.#options;
     this.#committedMs = this.#nowMs();
     const offsets = this.assignment.flatMap(({ topic, partition }) => {
       const offset = this.#consumer.position(topic, partition);
-      return offset === undefined ? [] : [{ topic, partition, offset }];
+      const limit = firstUnprocessedOffset({ topic, partition }) ?? Infinity;
+      return offset === undefined ? [] : [{ topic, partition, offset: Math.min(offset, limit) }];
     });
     if (offsets.length === 0) return;
-    for (const { error } of await commitOffsets(this.#cluster, this.#options.groupId, { offsets })) {
+    for (const { error } of await commitOffsets(this.#cluster, groupId, { offsets, lane })) {
       if (error !== undefined) throw error;
     }
   }

@@ -54,8 +54,9 @@ function consumerOptionsOf(args: ScriptArgs, config: ClientConfig, warn: (text: 
   );
   if (isFromBeginning && reset !== 'earliest')
     throw new UsageError(`--from-beginning contradicts auto.offset.reset=${reset}`, 'remove one of them');
+  const isDefault = !isFromBeginning && config.text('auto.offset.reset') === undefined;
   return {
-    ...(reset === 'none' ? { autoOffsetReset: reset } : resetWithWarning(reset, warn)),
+    ...(reset === 'none' ? { autoOffsetReset: reset } : resetWithWarning(isDefault ? 'nearest' : reset, warn)),
     isolationLevel: config.choice('isolation.level', ['read_uncommitted', 'read_committed']),
     maxWaitMs: config.durationMs('fetch.max.wait.ms', 500),
     minBytes: config.integer('fetch.min.bytes', 1),
