@@ -161,6 +161,7 @@ export const activeGroupHint = "for a consumer group, add --live; otherwise stop
 const offsetChangeHints: ReadonlyMap<string, string> = new Map([
   ['NON_EMPTY_GROUP', activeGroupHint],
   ['MUST_STOP', stopMembersHint],
+  ['STANDALONE_CONSUMER', 'stop that client first, and whatever restarts it; nothing was changed'],
   ['UNCOMMITTED_PARTITIONS', 'add --uncommitted earliest or --uncommitted latest, or include them in a reset'],
   ['NO_OFFSET', 'use --to-earliest or --to-latest'],
   ['SHARE_GROUP', 'see `jackdaw queue --help` for its dead letters'],

@@ -29,13 +29,23 @@ import { onGroupsLoaded, replayMarker, replayRecord } from './loading.ts';
 import { describeGroupError } from './modern/describe.ts';
 import { heartbeatError } from './modern/heartbeat.ts';
 import { TopicHashes } from './modern/metadata-hash.ts';
-import { backfillPartitionCounts, visibleOffsets, type VisibleOffsets } from './offsets/added-partitions.ts';
+import { backfillPartitionCounts, isPlaceholder, visibleOffsets, type VisibleOffsets } from './offsets/added-partitions.ts';
 import { liveResetError, resetLiveOffsets } from './offsets/live-reset.ts';
 import { offsetCommit } from './offsets/offset-commit.ts';
-import { protectedOffsetsOf, type ProtectedOffset } from './offsets/reset-fence.ts';
+import { protectedOffsetsOf, resumeOffsetOf, type ProtectedOffset } from './offsets/reset-fence.ts';
 import { offsetFetch } from './offsets/offset-fetch.ts';
+import { OffsetJumps } from './offsets/offset-jumps.ts';
 import { OffsetStore } from './offsets/offset-store.ts';
-import { deleteGroups, expireOffsets, offsetDelete, removeDeletedTopics } from './offsets/remove-offsets.ts';
+import {
+  deleteGroups,
+  evictOffsets,
+  expireOffsets,
+  offsetDelete,
+  removeDeletedTopics,
+  type Eviction,
+} from './offsets/remove-offsets.ts';
+import { findDormantGroups, outdatedOffsetsOf, recentOffsetsOf } from './offsets/retention.ts';
+import { StandaloneConsumers } from './offsets/standalone-consumers.ts';
 import { endOffsetsOfTransaction, transactionalCommit } from './offsets/transactional-commit.ts';
 import { TransactionalOffsets } from './offsets/transactional-offsets.ts';
 import { partitionOwnersOf, type OwnerLookup } from './partition-owners.ts';
@@ -91,6 +101,9 @@ const backfillRetryMs = 10_000;
 /** A default share state port whose operations never complete. */
 const noShareStates: ShareStatePort = { initialize: () => {}, delete: () => {} };
 
+/** The tables that all of a broker's shards share. If omitted, the shard has its own. */
+type SharedTables = Partial<Pick<ShardState, 'jumps' | 'standaloneConsumers'>>;
+
 export class GroupShard implements GroupShardApi {
   readonly #state: ShardState;
   readonly #expiry: Deadline;
@@ -102,7 +115,7 @@ export class GroupShard implements GroupShardApi {
   /** When to search for offsets without a partition count. Infinity once a search has left none. */
   #nextBackfillMs = 0;
 
-  constructor({ config, consumerConfigOf, newUuid, append, topics, onEvent, ...rest }: GroupShardOptions) {
+  constructor({ config, consumerConfigOf, newUuid, append, topics, onEvent, ...rest }: GroupShardOptions & SharedTables) {
     const deadlines = new Deadlines();
     const appends = new AppendQueue({ append, deadlines, timeoutMs: config.commitTimeoutMs });
     const groups = new GroupTable(new ShardMemory('groups', rest.memory ?? null));
@@ -113,6 +126,8 @@ export class GroupShard implements GroupShardApi {
       config,
       addedPartitions: rest.addedPartitions ?? (() => 'from-reset'),
       liveResets: new Map(),
+      jumps: rest.jumps ?? new OffsetJumps(),
+      standaloneConsumers: rest.standaloneConsumers ?? new StandaloneConsumers(),
       limits: rest.limits ?? new Limits({ clock: new ManualClock(0) }),
       consumerConfigOf: consumerConfigOf ?? (() => defaultConsumerGroupConfig),
       shareConfigOf: rest.shareConfigOf ?? (() => defaultShareGroupConfig),
@@ -133,6 +148,7 @@ export class GroupShard implements GroupShardApi {
       wallMs: 0,
       trustedWallMs: 0,
       loadedAtMs: 0,
+      mayHaveOutdatedOffsets: false,
     };
     this.#expiry = deadlines.create(() => {
       this.#tasks.start('expiry', expireOffsets(this.#state));
@@ -395,6 +411,7 @@ export class GroupShard implements GroupShardApi {
     this.#state.loadedAtMs = now.wallMs;
     onGroupsLoaded(this.#state);
     this.#settleNow();
+    if (this.#state.config.keepsOffsets) this.#tasks.start('dormant groups', findDormantGroups(this.#state));
     this.#expiry.arm(this.#state.config.offsetsRetentionCheckIntervalMs);
   }
 
@@ -451,6 +468,31 @@ export class GroupShard implements GroupShardApi {
     return new Map(visibleOffsets(this.#state, groupId));
   }
 
+  /** Like `offsetsByTopic`, without the outdated offsets of the topics and partitions that the group no longer reads. */
+  recentOffsetsByTopic(groupId: string): ReadonlyMap<string, VisibleOffsets> {
+    return recentOffsetsOf(this.#state, groupId);
+  }
+
+  /** Yields each group's outdated offsets. The list is empty for many groups, which lets the caller pause between any two. */
+  *outdatedOffsets(): Generator<GroupOffset[]> {
+    const state = this.#state;
+    if (!state.mayHaveOutdatedOffsets) return;
+    let hasAny = false;
+    for (const groupId of state.groups.ids()) {
+      if (!this.isActive) return;
+      const outdated = outdatedOffsetsOf(state, groupId).filter(({ value }) => !isPlaceholder(value));
+      hasAny ||= outdated.length > 0;
+      yield outdated.map(({ key, value }) => ({ ...key, offset: resumeOffsetOf(value) }));
+    }
+    state.mayHaveOutdatedOffsets = hasAny;
+  }
+
+  /** Removes the groups' outdated offsets, and replies with the estimated bytes, or with null after an error. */
+  evictOffsets(eviction: Eviction, now: Now, reply: Reply<number | null>): void {
+    if (this.#enter(now) === ErrorCode.NONE) evictOffsets(this.#state, eviction, reply);
+    else reply(null);
+  }
+
   /** False while the shard is loading and after it has resigned. */
   get isActive(): boolean {
     return this.#phase === 'active';
@@ -459,6 +501,11 @@ export class GroupShard implements GroupShardApi {
   /** Returns read-only views of the groups, or none if the shard is not active. */
   groups(): Iterable<GroupView> {
     return this.#phase === 'active' ? this.#state.groups.outlines() : [];
+  }
+
+  /** Like `groups`, without the dormant ones. */
+  recentGroups(): Iterable<GroupView> {
+    return this.#phase === 'active' ? this.#state.groups.recentOutlines() : [];
   }
 
   groupsWithMembers(): GroupView[] {

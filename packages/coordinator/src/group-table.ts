@@ -4,6 +4,7 @@
  * An empty group is kept as a compact `IdleGroup` (`idle-groups.ts`), and becomes a full group again when a request may change
  * it. The table remembers which groups have changed, so that only those are measured and compacted.
  */
+import { expectDefined } from '@jackdaw/base';
 import type { Group } from './group.ts';
 import { newAccount, type Account, type Growth, type ShardMemory } from './state-memory.ts';
 import type { GroupView } from './types.ts';
@@ -21,6 +22,8 @@ export class GroupTable {
   readonly #groups = new Map<string, Group | IdleGroup>();
   /** The entries of `#groups` that are not idle. */
   readonly #active = new Map<string, Group>();
+  /** The ids of the groups that are not dormant (`offsets/retention.ts`). */
+  readonly #recentIds = new Set<string>();
   /** The memory charged to each group id. An id can have an account but no group while its first offsets are being written. */
   readonly #accounts = new Map<string, Account>();
   readonly #memory: ShardMemory;
@@ -77,6 +80,7 @@ export class GroupTable {
 
   set(groupId: string, group: Group): void {
     this.#countIdle(groupId, -1);
+    if (!this.#groups.has(groupId)) this.#recentIds.add(groupId);
     this.#groups.set(groupId, group);
     this.#active.set(groupId, group);
     this.markChanged(groupId);
@@ -92,6 +96,7 @@ export class GroupTable {
   delete(groupId: string): void {
     this.#countIdle(groupId, -1);
     this.#groups.delete(groupId);
+    this.#recentIds.delete(groupId);
     this.#active.delete(groupId);
     this.markChanged(groupId);
   }
@@ -102,6 +107,20 @@ export class GroupTable {
 
   outlines(): Iterable<GroupOutline> {
     return this.#groups.values();
+  }
+
+  /** Yields the groups that are not dormant, without visiting the others. */
+  *recentOutlines(): Generator<GroupOutline> {
+    for (const groupId of this.#recentIds) yield expectDefined(this.#groups.get(groupId), 'a recent group is in the table');
+  }
+
+  isDormant(groupId: string): boolean {
+    return !this.#recentIds.has(groupId) && this.#groups.has(groupId);
+  }
+
+  setDormant(groupId: string, isDormant: boolean): void {
+    if (isDormant) this.#recentIds.delete(groupId);
+    else if (this.#groups.has(groupId)) this.#recentIds.add(groupId);
   }
 
   activeGroups(): Iterable<Group> {

@@ -1,7 +1,7 @@
 /**
  * Compacts empty groups and their offsets, and updates the memory that is charged to each group.
  *
- * Applications that choose a new group id for each start leave tens of thousands of empty groups within the offset retention.
+ * Applications that choose a new group id for each start leave tens of thousands of empty groups.
  * Share groups and streams groups are not compacted: they have work in flight while they are empty, and their ids are stable.
  */
 import { expectDefined } from '@jackdaw/base';
@@ -16,6 +16,7 @@ import { sizeOfGroup } from './group-size.ts';
 import type { IdleGroup } from './group-table.ts';
 import type { Group } from './group.ts';
 import { ModernGroup } from './modern/group.ts';
+import { updateDormancy } from './offsets/retention.ts';
 import { charBytes, Packer, Unpacker } from './packing.ts';
 import type { ShardState } from './shard-state.ts';
 import type { CoordinatorRecord, GroupMemberView } from './types.ts';
@@ -23,6 +24,7 @@ import type { CoordinatorRecord, GroupMemberView } from './types.ts';
 /** Compacts and measures the groups that have changed. */
 export function* settleGroups(state: ShardState): Task {
   for (const groupId of state.groups.takeChanged()) {
+    if (state.groups.isDormant(groupId)) updateDormancy(state, groupId);
     const group = state.groups.active(groupId);
     if (group !== undefined && canCompact(group)) state.groups.setIdle(new PackedGroup(group, state.deadlines));
     // Do not pack the offsets of a group with an open transaction. Committing the transaction needs the log order of the group's
@@ -48,7 +50,7 @@ function canCompact(group: Group): boolean {
 }
 
 /** The measured fixed memory of an idle group: its object, its memory account and their entries in the group table. */
-const idleGroupBytes = 320;
+const idleGroupBytes = 350;
 const noMembers: ReadonlyMap<string, GroupMemberView> = new Map();
 const noTopics: ReadonlySet<string> = new Set();
 

@@ -61,6 +61,7 @@ export function offsetCommitRecord(key: OffsetKey, value: CommittedOffset | null
     resumeOffset: value.fence?.resumeOffset ?? -1,
     rewoundFrom: value.fence?.rewoundFrom ?? 0,
     namesNoMember: value.namesNoMember ?? false,
+    skippedBelow: value.skippedBelow ?? 0,
   });
   return { key: encodedKey, value: withPrefix(version, body) };
 }
@@ -189,6 +190,7 @@ function offsetOf(bytes: Uint8Array): CommittedOffset {
       },
     }),
     ...(value.namesNoMember && { namesNoMember: true }),
+    ...(value.skippedBelow > 0 && { skippedBelow: value.skippedBelow }),
   };
 }
 

@@ -12,7 +12,9 @@ import type { Deadlines } from './deadlines.ts';
 import type { GroupTable } from './group-table.ts';
 import type { Group } from './group.ts';
 import type { TopicHashes } from './modern/metadata-hash.ts';
+import type { OffsetJumps } from './offsets/offset-jumps.ts';
 import type { OffsetStore } from './offsets/offset-store.ts';
+import type { StandaloneConsumers } from './offsets/standalone-consumers.ts';
 import type { TransactionalOffsets } from './offsets/transactional-offsets.ts';
 import type { Reply } from './shard-api.ts';
 import type {
@@ -45,6 +47,8 @@ export interface ShardState {
   readonly transactions: TransactionalOffsets;
   /** The live resets that are in progress, by group id. */
   readonly liveResets: Map<string, PendingLiveReset>;
+  readonly jumps: OffsetJumps;
+  readonly standaloneConsumers: StandaloneConsumers;
   readonly deadlines: Deadlines;
   readonly appends: AppendQueue;
   /** The wall-clock time of the current call. */
@@ -52,6 +56,8 @@ export interface ShardState {
   trustedWallMs: number;
   /** The wall-clock time at which the shard became active. */
   loadedAtMs: number;
+  /** Set when an outdated offset is found, and cleared by a search that finds none. */
+  mayHaveOutdatedOffsets: boolean;
 }
 
 export interface PendingLiveReset {

@@ -52,8 +52,15 @@ const headroomShare = 1 / 8;
  */
 const maxOwnedShare = 5 / 4;
 
+/**
+ * Outdated offsets are evicted once the pool is fuller than the first fraction, until it is down to the second. Both are below
+ * the 80 % at which health checks and alerts warn of a limit.
+ */
+const evictionStartShare = 0.75;
+const evictionEndShare = 0.7;
+
 const remedies: Readonly<Record<StateKind, string>> = {
-  groups: 'delete unused groups or lower offsets.retention.minutes',
+  groups: 'delete unused groups or set a short offsets.retention.minutes',
   transactions: 'reuse transactional ids or lower transactional.id.expiration.ms',
 };
 
@@ -64,6 +71,8 @@ export class StateMemory {
   readonly usedByKind: Record<StateKind, number> = { groups: 0, transactions: 0 };
   readonly #limits: Limits;
   readonly #onRejected: (user: string, message: string) => void;
+  /** The largest growth that has been rejected since the last call of `takeShortage`. */
+  #rejectedBytes = 0;
 
   constructor(limits: Limits, onRejected: (user: string, message: string) => void) {
     const ledger = limits.ledgerOf('coordinatorState');
@@ -78,8 +87,17 @@ export class StateMemory {
     return this.pool.allows(owner, bytes) && ledger.used - ledger.usedBy(noOwner) <= ledger.capacity * maxOwnedShare;
   }
 
+  /** Returns how many bytes of outdated offsets should be evicted, which includes room for the requests that were rejected. */
+  takeShortage(): number {
+    const { used, capacity } = this.pool.ledger;
+    const neededBytes = used + (this.#rejectedBytes <= capacity ? this.#rejectedBytes : 0);
+    this.#rejectedBytes = 0;
+    return neededBytes > capacity * evictionStartShare ? neededBytes - capacity * evictionEndShare : 0;
+  }
+
   /** Reports a rejection and returns its message. */
-  reject(user: string): string {
+  reject(user: string, bytes: number): string {
+    this.#rejectedBytes = Math.max(this.#rejectedBytes, bytes);
     const { groups, transactions } = this.usedByKind;
     const message =
       `${this.#limits.explain('coordinatorState')} Groups use ${groups} bytes and transactional ids ${transactions}. ` +
@@ -111,7 +129,7 @@ export class ShardMemory {
     if (bytes <= 0 || memory === null) return null;
     const owner = account.owner === noOwner ? user : account.owner;
     const isInPool = memory.poolAllows(owner, bytes);
-    if (!isInPool && (isNew || !memory.headroom.allows(owner, bytes))) return memory.reject(user);
+    if (!isInPool && (isNew || !memory.headroom.allows(owner, bytes))) return memory.reject(user, bytes);
     account.owner = owner;
     this.#change(account, bytes, isInPool ? bytes : 0, isInPool ? 0 : bytes);
     return null;

@@ -23,6 +23,8 @@ export interface GroupConfig {
   readonly offsetMetadataMaxBytes: number;
   /** `offsets.retention.minutes`, here in milliseconds. */
   readonly offsetsRetentionMs: number;
+  /** True unless `offsets.retention.minutes` is set. Offsets then outlive their retention (`offsets/retention.ts`). */
+  readonly keepsOffsets: boolean;
   /** `offsets.retention.check.interval.ms` */
   readonly offsetsRetentionCheckIntervalMs: number;
   /** `offsets.commit.timeout.ms`: how long a reply waits for its append to be committed. */
@@ -37,6 +39,7 @@ export const defaultGroupConfig: GroupConfig = {
   maxSize: 0x7fff_ffff,
   offsetMetadataMaxBytes: 4_096,
   offsetsRetentionMs: 7 * 24 * 3_600_000,
+  keepsOffsets: false,
   offsetsRetentionCheckIntervalMs: 600_000,
   commitTimeoutMs: 5_000,
 };
@@ -167,6 +170,8 @@ export interface RequestContext extends Now {
   readonly abandonedAtMs?: number | undefined;
   /** For a commit, the wall-clock time at which the client connected. Omitted if the client may reconnect whenever it rejoins. */
   readonly connectedAtMs?: number | undefined;
+  /** For a commit, the client's connection. Omitted if a broker commits for itself. */
+  readonly connection?: ClientConnection;
   /** Called before a partition owner's commit is ignored as stale. If it returns true, the commit is a seek, and is stored. */
   readonly isSeek?: () => boolean;
   /** Whether the client is authorized to describe a topic. If omitted, all topics are allowed. */
@@ -187,6 +192,10 @@ export interface RequestContext extends Now {
   readonly mayHaveKeptGeneration?: boolean;
   /** If omitted, a streams group's internal topics are not created. */
   readonly topicCreator?: InternalTopicCreator;
+}
+
+export interface ClientConnection {
+  readonly isClosed: boolean;
 }
 
 /** Reserves memory and returns null, or returns the error message if there is not enough. */
@@ -312,6 +321,12 @@ export type GroupEvent =
   | { readonly kind: 'offsets-committed'; readonly groupId: string; readonly count: number }
   | StaleCommitEvent
   | { readonly kind: 'offsets-expired'; readonly count: number }
+  | {
+      readonly kind: 'offsets-evicted';
+      readonly groupIds: readonly string[];
+      readonly count: number;
+      readonly mayHaveUnread: boolean;
+    }
   | { readonly kind: 'offsets-deleted'; readonly groupId: string; readonly count: number }
   | { readonly kind: 'append-failed'; readonly groupId: string; readonly errorCode: ErrorCode }
   | { readonly kind: 'record-skipped'; readonly recordType: number }

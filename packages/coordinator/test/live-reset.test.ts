@@ -2,21 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
-import { consumerCommands } from './script/consumer-commands.ts';
-import { groupCommands } from './script/group-commands.ts';
-import { offsetCommands } from './script/offset-commands.ts';
-import { parseCommand } from './script/parse.ts';
-import { worldCommands } from './script/world-commands.ts';
+import { run } from './script/run-script.ts';
 import { World } from './script/world.ts';
-
-const commands = new Map([...consumerCommands, ...groupCommands, ...offsetCommands, ...worldCommands]);
-
-/** Runs script commands that are separated by semicolons, and returns the responses. */
-function run(world: World, script: string): string {
-  world.output = [];
-  for (const command of script.split('; ').map(parseCommand)) (commands.get(command.verb) ?? assert.fail())(world, command);
-  return world.output.filter((line) => !line.startsWith('  log')).join('; ');
-}
 
 function worldAfter(script: string): World {
   const world = new World();
@@ -142,8 +129,50 @@ test('after a rewind, members resume before a commit until its member has commit
   assert.match(run(world, 'fetch orders-0 client=monitor'), /orders-0=50 /);
   assert.match(run(world, 'commit b orders-0=10; commit b orders-0=20; move; fetch orders-0 client=c'), /orders-0=20 /);
   assert.match(run(world, 'commit b orders-0=50; fetch orders-0 client=c'), /orders-0=20 /);
-  run(world, 'advance 5000; heartbeat b; heartbeat c; '.repeat(61).slice(0, -2));
-  assert.match(run(world, 'fetch orders-0 client=c'), /orders-0=50 /);
+});
+
+test('an unconfirmed replay outlasts the fence, until a member commits another offset', () => {
+  for (const progress of [6, 51]) {
+    const world = worldAfter(`${rewound}; commit b orders-0=50; leave b; leave c; advance 600000; move`);
+    const rejoin = 'join d; join d; sync d assign=d:@orders/0';
+    assert.match(run(world, `${rejoin}; fetch orders-0 client=d`), /orders-0=5 /);
+    assert.match(run(world, 'commit d orders-0=50; move; fetch orders-0 client=d'), /orders-0=5 /);
+    assert.match(run(world, `commit d orders-0=${progress}; fetch orders-0 client=d`), new RegExp(`orders-0=${progress} `));
+    assert.deepEqual(world.shard.protectedOffsetsOf('g', world.now()), []);
+  }
+});
+
+test('a reset ends an unconfirmed replay after the fence has expired', () => {
+  for (const reset of ['live-reset orders-0=50', 'commit - client=jackdaw-cli orders-0=50']) {
+    const world = worldAfter(`${rewound}; commit b orders-0=50; leave b; leave c; advance 600000; ${reset}`);
+    assert.match(run(world, 'join d; join d; sync d assign=d:@orders/0; fetch orders-0 client=d'), /orders-0=50 /);
+  }
+});
+
+test('a reset is rejected while a consumer that uses assign() is connected, but only for its partitions', () => {
+  const world = worldAfter('commit - orders-1=60');
+  const connection = { isClosed: false };
+  world.connection = { connection };
+  run(world, 'commit - client=app orders-0=50; commit - client=app orders-0=51; advance 3600000');
+  assert.equal(run(world, 'live-reset orders-0=5 orders-1=5'), 'reset: standalone-consumer');
+  assert.deepEqual([offsetOf(world), offsetOf(world, 1)], [51, 60]);
+  assert.equal(run(world, 'live-reset orders-1=5'), 'reset: evicts []');
+  connection.isClosed = true;
+  assert.equal(run(world, 'live-reset orders-0=5'), 'reset: evicts []');
+});
+
+test('a reset is rejected while a connected producer commits offsets for a group without members', () => {
+  const world = worldAfter('commit - orders-0=50');
+  world.connection = { connection: { isClosed: false } };
+  commitInTransaction(world, 7, 55, null);
+  endTransaction(world, 7);
+  assert.equal(run(world, 'live-reset orders-0=5'), 'reset: standalone-consumer');
+});
+
+test("an admin tool's open connection does not block a reset", () => {
+  const world = worldAfter('commit - orders-0=50');
+  world.connection = { connection: { isClosed: false } };
+  assert.match(run(world, 'commit - client=adminclient-1 orders-0=7; live-reset orders-0=5'), /reset: evicts \[\]/);
 });
 
 test('after a skip, members resume at the first commit', () => {
@@ -276,6 +305,7 @@ test('protected offsets are listed with their expiry and the offset at which mem
   assert.deepEqual(world.shard.protectedOffsetsOf('g', world.now()), [
     { topic: 'orders', partition: 0, untilMs, resumeOffset: 5 },
   ]);
+  run(world, 'commit b orders-0=6');
   wait(world, 300);
   assert.deepEqual(world.shard.protectedOffsetsOf('g', world.now()), []);
 });

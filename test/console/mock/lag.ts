@@ -8,6 +8,7 @@ export function progressOf(index: number, lag: number): GroupProgress {
     retentionUsed: 0.01,
     expiresInSeconds: 590_000,
     deletedRecords: 0,
+    skippedRecords: 0,
     mayOmitTopics: index === 1,
     warnings: [],
   };

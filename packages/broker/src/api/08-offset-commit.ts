@@ -35,6 +35,7 @@ export const offsetCommitHandler = defineHandler({
     if (error !== null) return offsetCommitError(request, error.errorCode);
     return commit(broker, request, {
       ...coordinatorContext(broker, context),
+      connection: context.connection,
       abandonedAtMs: context.connection.disconnectedAtMs,
       connectedAtMs: context.version >= firstVersionWithLastingConnection ? context.connection.connectedAtMs : undefined,
       isSeek: () => isKafkajsSeek(broker.workarounds.switches, context.connection, context.version),

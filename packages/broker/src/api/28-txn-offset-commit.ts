@@ -40,8 +40,9 @@ export const txnOffsetCommitHandler = defineHandler({
     const overLimit = checkGroupGrowth(broker, context, { kind: 'transactionalCommit', request });
     if (overLimit !== null) return offsetsError(request, overLimit.errorCode);
     return await new Promise<TxnOffsetCommitResponseDraft>((resolve) => {
-      const { connectedAtMs } = context.connection;
-      shard.transactionalCommit(request, { ...coordinatorContext(broker, context), connectedAtMs }, (response) => {
+      const { connection } = context;
+      const { connectedAtMs } = connection;
+      shard.transactionalCommit(request, { ...coordinatorContext(broker, context), connection, connectedAtMs }, (response) => {
         for (const { partitions } of response.topics) {
           for (const partition of partitions) partition.errorCode = errorFor(toErrorCode(partition.errorCode), version);
         }

@@ -95,6 +95,7 @@ function statusOf(
     retentionUsed: null,
     expiresInSeconds: null,
     deletedRecords,
+    skippedRecords: null,
     offsetsBeyondEnd,
     warnings,
   };

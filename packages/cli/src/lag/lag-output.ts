@@ -2,6 +2,7 @@
 import { abridged } from '@jackdaw/base';
 import type { GroupLag, LagStatus, LagWarning } from '@jackdaw/client';
 import { formatDuration } from '../input/quantities.ts';
+import { shellQuote } from '../invocation.ts';
 import type { Output } from '../output/output.ts';
 
 type Coverage = 'countedPartitions' | 'omittedPartitions';
@@ -20,6 +21,7 @@ export function lagFieldsOf(lag: GroupLag | undefined): LagFields {
     retentionUsed: lag?.retentionUsed ?? null,
     expiresInSeconds: lag?.expiresInSeconds ?? null,
     deletedRecords: lag?.deletedRecords ?? null,
+    skippedRecords: lag?.skippedRecords ?? null,
     offsetsBeyondEnd: lag?.offsetsBeyondEnd ?? null,
     countedPartitions: lag?.countedPartitions ?? null,
     omittedPartitions: lag?.omittedPartitions ?? null,
@@ -62,7 +64,23 @@ export function reportWarnings(out: Output, lag: GroupLag): void {
   for (const warning of lag.warnings) {
     const names = lag.partitions.filter((one) => one.warnings.includes(warning)).map((one) => `${one.topic}-${one.partition}`);
     out.warn(warningText(warning, lag.groupId, abridged(names, maxNamedPartitions), lag));
+    if (warning === 'skipped') reportReplay(out, lag);
   }
+}
+
+/** The skipped records are the oldest in their partitions, so a reset to the earliest offset replays them. */
+function reportReplay(out: Output, { groupId, partitions }: GroupLag): void {
+  const byTopic = new Map<string, number[]>();
+  for (const { topic, partition, warnings } of partitions) {
+    if (warnings.includes('skipped')) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
+  }
+  const topics = Array.from(
+    byTopic,
+    ([topic, indexes]) => `--topic${topic.startsWith('-') ? '=' : ' '}${topic}:${indexes.join()}`,
+  );
+  const group = shellQuote(groupId.startsWith('-') ? `--group=${groupId}` : groupId);
+  const command = `jackdaw group reset-offsets ${group} ${topics.join(' ')} --to-earliest --live --execute`;
+  out.note(`to replay them and the records after them, run \`${command}\`; to accept the loss, use --to-current instead`);
 }
 
 function warningText(warning: LagWarning, group: string, partitions: string, lag: LagStatus): string {
@@ -72,6 +90,7 @@ function warningText(warning: LagWarning, group: string, partitions: string, lag
     return `${group} is slow: its consumers work on other partitions, and have left ${partitions} waiting for up to ${stalled}`;
   if (warning === 'stopped') return `${group} has no members, and has made no progress in ${partitions} for up to ${stalled}`;
   if (warning === 'deleted') return `${lag.deletedRecords} record(s) in ${partitions} were deleted before ${group} read them`;
+  if (warning === 'skipped') return `${group} skipped ${lag.skippedRecords} record(s) that are still in ${partitions}`;
   if (warning === 'beyond-end') {
     const remedy = 'see `jackdaw group reset-offsets --help`';
     return `the offset of ${group} is beyond the end of ${partitions}, so it may skip records; ${remedy}`;

@@ -22,6 +22,8 @@ export interface LagStatus {
   readonly expiresInSeconds: number | null;
   /** The records that were deleted before the group read them. */
   readonly deletedRecords: number | null;
+  /** The records that the group has skipped, and that can still be replayed. */
+  readonly skippedRecords: number | null;
   /** How far committed offsets are above the ends of their partitions. */
   readonly offsetsBeyondEnd: number | null;
   readonly warnings: readonly LagWarning[];
@@ -48,6 +50,7 @@ export interface GroupLag extends LagStatus {
 
 /** An offset that a live reset protects from stale commits. */
 export interface ProtectedOffset extends TopicPartition {
+  /** In the past if only an unconfirmed replay remains. */
   readonly untilMs: number;
   /** The offset at which a member would start. After a rewind, it can be below the committed offset. */
   readonly resumeOffset: number;
@@ -180,6 +183,7 @@ function groupLagOf(group: MeasuredGroup, { stuckAfterMs = defaultStuckAfterMs }
     retentionUsed: known(lag.retentionUsed),
     expiresInSeconds: known(lag.expiresInMs / 1_000),
     deletedRecords: known(lag.deletedRecords),
+    skippedRecords: lag.skippedRecords >= 0 ? lag.skippedRecords : null,
     offsetsBeyondEnd: known(lag.offsetsBeyondEnd),
     warnings: warningsOf(lag, group.hasMembers, stuckAfterMs),
   });

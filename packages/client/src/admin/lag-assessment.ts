@@ -18,9 +18,10 @@ export type LagTrend = 'caught-up' | 'shrinking' | 'steady' | 'growing';
 /**
  * `stuck`: the group has members, but makes no progress in a partition with unread records. `slow`: the same, but the partition's
  * consumer is working on a backlog in other partitions. `stopped`: the same without members. `retention`: unread records will
- * soon be deleted. `deleted`: that has happened. `beyond-end`: a committed offset is above the end of its partition.
+ * soon be deleted. `deleted`: that has happened. `skipped`: the group has also skipped records that the topic still has.
+ * `beyond-end`: a committed offset is above the end of its partition.
  */
-export type LagWarning = 'stuck' | 'slow' | 'stopped' | 'retention' | 'deleted' | 'beyond-end';
+export type LagWarning = 'stuck' | 'slow' | 'stopped' | 'retention' | 'deleted' | 'skipped' | 'beyond-end';
 
 /** The default of Kafka's `max.poll.interval.ms`, within which a healthy consumer makes progress. */
 export const defaultStuckAfterMs = 300_000;
@@ -66,8 +67,11 @@ export function warningsOf(
     blockedMs,
     retentionUsed,
     deletedRecords,
+    skippedRecords,
     offsetsBeyondEnd,
-  }: Readonly<Record<'stalledMs' | 'blockedMs' | 'retentionUsed' | 'deletedRecords' | 'offsetsBeyondEnd', number>>,
+  }: Readonly<
+    Record<'stalledMs' | 'blockedMs' | 'retentionUsed' | 'deletedRecords' | 'skippedRecords' | 'offsetsBeyondEnd', number>
+  >,
   hasMembers: boolean,
   stuckAfterMs: number,
 ): LagWarning[] {
@@ -78,6 +82,7 @@ export function warningsOf(
   }
   if (retentionUsed >= retentionWarningRatio) warnings.push('retention');
   if (deletedRecords > 0) warnings.push('deleted');
+  if (skippedRecords > 0) warnings.push('skipped');
   if (offsetsBeyondEnd > 0) warnings.push('beyond-end');
   return warnings;
 }

@@ -73,6 +73,7 @@ const errorCodes: Readonly<Record<LiveResetRejection, OffsetChangeError['code']>
   uncommitted: 'UNCOMMITTED_PARTITIONS',
   'offset-moved': 'OFFSET_MOVED',
   'open-transaction': 'OPEN_TRANSACTION',
+  'standalone-consumer': 'STANDALONE_CONSUMER',
 };
 
 /** Returns false if only an ordinary reset applies to the group, and throws if its members would have to stop for that. */
@@ -275,7 +276,8 @@ export interface LiveResetExplanation {
 
 export function explainLiveReset({ memberCount, evicted, fallbacks }: LiveReset): LiveResetExplanation {
   if (memberCount === 0) {
-    const warning = 'the group has no members; consumers that use assign() are not members, and would overwrite the new offsets';
+    const warning =
+      'the group has no members; a consumer that uses assign() and has yet to commit would overwrite the new offsets';
     return { summary: [], details: [], warnings: [warning] };
   }
   if (evicted.length === 0) {
@@ -303,9 +305,11 @@ export function protectionText(subject: string, untilMs: number): string {
 export function protectedOffsetsText(
   offsets: readonly ProtectedOffset[],
   committedOf: (topicPartition: TopicPartition) => number | null,
+  nowMs: number,
 ): string[] {
   const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`;
-  const texts = [...new Set(offsets.map(({ untilMs }) => untilMs))].map((untilMs) =>
+  const ends = new Set(offsets.map(({ untilMs }) => untilMs).filter((untilMs) => untilMs > nowMs));
+  const texts = [...ends].map((untilMs) =>
     protectionText(listed(offsets.filter((one) => one.untilMs === untilMs).map(nameOf)), untilMs),
   );
   const unconfirmed = offsets.filter((one) => one.resumeOffset < (committedOf(one) ?? -1));

@@ -3,13 +3,15 @@
  * log's range.
  */
 import { abridged } from '@jackdaw/base';
-import { queueNames } from '@jackdaw/protocol';
+import { apis, ErrorCode, liveResetOffsets, queueNames } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
+import { KafkaError, UnsupportedError } from '../errors.ts';
 import { maxAssignmentElements } from '../group-protocol.ts';
 import { findQueues } from '../queues/find-queues.ts';
 import { partitionKey, type TopicPartition } from '../records.ts';
+import { atCoordinator } from './group-coordinator.ts';
 import type { GroupMember } from './group-description.ts';
-import { commitOffsets, describeGroup } from './groups.ts';
+import { byTopic, commitOffsets, describeGroup } from './groups.ts';
 import { listOffsets, type OffsetSpec } from './offsets.ts';
 import type { Outcome } from './outcome.ts';
 import { alterShareOffsets, describeShareGroup, fetchGroupPositions } from './share-groups.ts';
@@ -50,6 +52,7 @@ export class OffsetChangeError extends Error {
     | 'OFFSET_MOVED'
     | 'OPEN_TRANSACTION'
     | 'SHARE_GROUP'
+    | 'STANDALONE_CONSUMER'
     | 'TOO_MANY_RECORDS'
     | 'UNCOMMITTED_PARTITIONS';
 
@@ -109,6 +112,39 @@ export function expectInactive(group: GroupActivity): void {
 }
 
 /**
+ * Throws if a connected client commits one of the partitions without being a member, as a consumer that uses `assign()` does. A
+ * dry run of a live reset finds that out. Apache Kafka has no such request, and other errors are left to the commit that follows.
+ */
+export async function expectNoStandaloneConsumer(
+  cluster: Cluster,
+  groupId: string,
+  partitions: readonly TopicPartition[],
+): Promise<void> {
+  const topics = byTopic(partitions).map(([name, ofTopic]) => ({
+    name,
+    partitions: ofTopic.map(({ partition }) => {
+      return { partitionIndex: partition, offset: 0, expectedOffset: liveResetOffsets.any, isFallback: false };
+    }),
+  }));
+  const response = await atCoordinator(cluster, groupId, async (nodeId) => {
+    const body = await cluster.callNode(nodeId, apis.resetLiveOffsets, { groupId, validateOnly: true, topics });
+    if (coordinatorErrors.has(body.errorCode)) throw new KafkaError(body.errorCode);
+    return body;
+  }).catch((error: unknown) => {
+    if (error instanceof UnsupportedError) return null;
+    throw error;
+  });
+  if (response?.rejection === 'standalone-consumer')
+    throw new OffsetChangeError('STANDALONE_CONSUMER', response.errorMessage ?? '');
+}
+
+const coordinatorErrors: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+]);
+
+/**
  * Computes each partition's new offset. If the target is a list of offsets or another group, partitions for which it has no
  * offset are left out.
  */
@@ -138,10 +174,16 @@ export async function planOffsetReset(
 }
 
 /** Returns one outcome per partition, named "topic-partition". */
-export function applyOffsetReset(cluster: Cluster, group: GroupActivity, plan: readonly PlannedReset[]): Promise<Outcome[]> {
+export async function applyOffsetReset(
+  cluster: Cluster,
+  group: GroupActivity,
+  plan: readonly PlannedReset[],
+): Promise<Outcome[]> {
   const offsets = plan.map(({ topic, partition, newOffset: offset }) => ({ topic, partition, offset }));
   const { groupId, isShare } = group;
-  return isShare ? alterShareOffsets(cluster, groupId, offsets) : commitOffsets(cluster, groupId, { offsets });
+  if (isShare) return alterShareOffsets(cluster, groupId, offsets);
+  await expectNoStandaloneConsumer(cluster, groupId, offsets);
+  return commitOffsets(cluster, groupId, { offsets });
 }
 
 interface KnownOffsets {

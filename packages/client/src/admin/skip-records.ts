@@ -13,7 +13,13 @@ import type { PageReader } from '../redrive/page-reader.ts';
 import { findTopic } from './find-topic.ts';
 import { commitOffsets, fetchOffsets } from './groups.ts';
 import { resetLiveOffsets, type LiveReset, type LiveResetOptions } from './live-reset.ts';
-import { describeGroupActivity, expectInactive, OffsetChangeError, type GroupActivity } from './offset-reset.ts';
+import {
+  describeGroupActivity,
+  expectInactive,
+  expectNoStandaloneConsumer,
+  OffsetChangeError,
+  type GroupActivity,
+} from './offset-reset.ts';
 import { maxUnreadRecords, readUnreadRecords, type GroupPosition, type UnreadRecord } from './unread-records.ts';
 import { withContext } from './with-context.ts';
 
@@ -171,6 +177,7 @@ async function expectUnchanged(
   { topic, partition, committedOffset }: GroupPosition,
 ): Promise<string> {
   expectInactive(await describeGroupActivity(cluster, groupId));
+  await expectNoStandaloneConsumer(cluster, groupId, [{ topic, partition }]);
   const [committed] = await fetchOffsets(cluster, groupId, [{ topic, partition }]);
   if ((committed?.offset ?? null) === committedOffset) return committed?.metadata ?? '';
   const change = `from ${committedOffset ?? 'none'} to ${committed?.offset ?? 'none'}`;

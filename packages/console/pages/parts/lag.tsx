@@ -1,7 +1,9 @@
 // A group's lag in time, its trend, and the warnings about it.
-import type { GroupProgress, ListedLag, PartitionProgress } from '../../src/contract.ts';
+import { Fragment } from 'preact';
+import type { GroupDetail, GroupProgress, ListedLag, PartitionProgress } from '../../src/contract.ts';
 import { count, duration, plural, short } from '../format.ts';
-import { Badge, type Tone } from './texts.tsx';
+import { clusterCommand, quoted } from '../state/command.ts';
+import { Badge, Command, type Tone } from './texts.tsx';
 
 type Warning = GroupProgress['warnings'][number];
 
@@ -11,6 +13,7 @@ const badges: Readonly<Record<Warning, readonly [Tone, string]>> = {
   stopped: ['warn', 'stopped'],
   retention: ['warn', 'near retention'],
   deleted: ['bad', 'missed records'],
+  skipped: ['bad', 'skipped records'],
   'beyond-end': ['bad', 'offset beyond end'],
 };
 
@@ -46,7 +49,7 @@ function trendText(trend: GroupProgress['trend']): string {
 }
 
 /** The summary at the top of a group's page. */
-export function LagSummary({ group }: { group: GroupProgress & ListedLag & { readonly offsets: readonly unknown[] } }) {
+export function LagSummary({ group }: { group: GroupDetail }) {
   const { lag, lagSeconds, trend, growthRate, catchUpSeconds, warnings, omittedPartitions, offsets } = group;
   const isChanging = growthRate !== null && (trend === 'growing' || trend === 'shrinking');
   const figures: readonly (readonly [title: string, value: string, note: string])[] = [
@@ -58,9 +61,12 @@ export function LagSummary({ group }: { group: GroupProgress & ListedLag & { rea
   return (
     <div class="lag-summary">
       {warnings.map((warning) => (
-        <p key={warning} class={badges[warning][0] === 'bad' ? 'problem' : 'note warn'} role="status">
-          {warningText(warning, group)}
-        </p>
+        <Fragment key={warning}>
+          <p class={badges[warning][0] === 'bad' ? 'problem' : 'note warn'} role="status">
+            {warningText(warning, group)}
+          </p>
+          {warning === 'skipped' && <Command text={replayCommand(group)} />}
+        </Fragment>
       ))}
       {omittedPartitions > 0 && (
         <p class="note">
@@ -89,6 +95,16 @@ export function LagSummary({ group }: { group: GroupProgress & ListedLag & { rea
   );
 }
 
+/** The skipped records are the oldest in their partitions, so a reset to the earliest offset replays them. */
+function replayCommand({ id, offsets }: GroupDetail): string {
+  const byTopic = new Map<string, number[]>();
+  for (const { topic, partition, warnings } of offsets) {
+    if (warnings.includes('skipped')) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
+  }
+  const topics = Array.from(byTopic, ([topic, indexes]) => quoted(`--topic=${topic}:${indexes.join()}`));
+  return clusterCommand(`group reset-offsets ${quoted(`--group=${id}`)} ${topics.join(' ')} --to-earliest --live --execute`);
+}
+
 function rateText(perSecond: number): string {
   return perSecond < 0.1 ? 'less than 0.1' : short(perSecond);
 }
@@ -101,7 +117,7 @@ function catchUpText(trend: GroupProgress['trend'], catchUpSeconds: number | nul
 
 function warningText(
   warning: Warning,
-  { stalledSeconds, expiresInSeconds, retentionUsed, deletedRecords }: GroupProgress,
+  { stalledSeconds, expiresInSeconds, retentionUsed, deletedRecords, skippedRecords }: GroupProgress,
 ): string {
   const stalled = seconds(stalledSeconds ?? 0);
   if (warning === 'stuck') return `The group is stuck: a partition with unread records has made no progress for ${stalled}.`;
@@ -109,6 +125,10 @@ function warningText(
     return `The group is slow: a partition has waited ${stalled} while its consumer works on other partitions.`;
   if (warning === 'stopped') return `The group has no members, and has made no progress for ${stalled}.`;
   if (warning === 'deleted') return `The group missed ${plural(deletedRecords ?? 0, 'record')}, deleted before it read them.`;
+  if (warning === 'skipped') {
+    const replay = 'This command replays them, and the records after them:';
+    return `The group skipped ${plural(skippedRecords ?? 0, 'record')} that can still be read. ${replay}`;
+  }
   if (warning === 'beyond-end')
     return 'A committed offset is beyond the end of its partition, so the group may skip records. Reset it.';
   if (expiresInSeconds === null) {

@@ -5,7 +5,7 @@ import type { Message } from './messages.ts';
 export interface PartitionProgress {
   /** The age of the oldest unread record. */
   readonly lagSeconds: number | null;
-  readonly warnings: readonly ('stuck' | 'slow' | 'stopped' | 'retention' | 'deleted' | 'beyond-end')[];
+  readonly warnings: readonly ('stuck' | 'slow' | 'stopped' | 'retention' | 'deleted' | 'skipped' | 'beyond-end')[];
 }
 
 export interface GroupProgress extends PartitionProgress {
@@ -25,6 +25,8 @@ export interface GroupProgress extends PartitionProgress {
   readonly expiresInSeconds: number | null;
   /** The records that were deleted before the group read them. */
   readonly deletedRecords: number | null;
+  /** The records that the group has skipped, and that can still be replayed. */
+  readonly skippedRecords: number | null;
   /** True if the group's subscription is unknown, or includes a topic that the user may not describe. */
   readonly mayOmitTopics: boolean;
 }

@@ -48,6 +48,7 @@ export function progressOf(lag: GroupLag | undefined): GroupProgress {
     retentionUsed: lag?.retentionUsed ?? null,
     expiresInSeconds: lag?.expiresInSeconds ?? null,
     deletedRecords: lag?.deletedRecords ?? null,
+    skippedRecords: lag?.skippedRecords ?? null,
     mayOmitTopics: lag?.mayOmitTopics ?? false,
     warnings: lag?.warnings ?? [],
   };

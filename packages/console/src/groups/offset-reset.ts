@@ -52,6 +52,7 @@ const remedies: Readonly<Record<OffsetChangeError['code'], string>> = {
   OFFSET_MOVED: 'Nothing was skipped. Check the records again.',
   OPEN_TRANSACTION: 'No offset was changed. Wait for the transaction to end, or abort it.',
   SHARE_GROUP: 'See its dead letters instead.',
+  STANDALONE_CONSUMER: 'No offset was changed. Stop that client first, and whatever restarts it.',
   TOO_MANY_RECORDS: 'Skip them in several steps, or reset the offset.',
   UNCOMMITTED_PARTITIONS: 'No offset was changed. Choose where they continue: set uncommitted to earliest or latest.',
 };

@@ -123,7 +123,7 @@ function planOf(state: ShardState, request: ResetLiveOffsetsRequest): Plan {
     }),
     partitions,
     uncommitted,
-    ...(mustStop(state, group) ??
+    ...((group === undefined ? runningConsumer(state, named, offsetOf) : mustStop(state, group)) ??
       movedOffset(targets, offsetOf) ??
       (uncommitted.length > 0 ? rejected('uncommitted', `${uncommitted.length} partition(s) have no committed offset`) : {})),
   };
@@ -152,8 +152,26 @@ function subscribedPartitions({ topics }: ShardState, group: Group | undefined):
   });
 }
 
-function mustStop(state: ShardState, group: Group | undefined): Partial<ResetLiveOffsetsResponse> | null {
-  if (group === undefined) return null;
+function runningConsumer(
+  state: ShardState,
+  targets: readonly Target[],
+  offsetOf: OffsetOf,
+): Partial<ResetLiveOffsetsResponse> | null {
+  for (const target of targets) {
+    const { groupId, topic, partition } = target;
+    const consumer = state.standaloneConsumers.find(target, offsetOf(topic, partition));
+    if (consumer === null) continue;
+    const client = `${JSON.stringify(consumer.clientId)} at ${consumer.clientHost.replace(/^\//, '')}`;
+    return rejected(
+      'standalone-consumer',
+      `${client} is still connected, and commits ${topic}-${partition} for ${groupId} without being a member, ` +
+        'as a consumer that uses assign() does; its next commit would overwrite the new offset',
+    );
+  }
+  return null;
+}
+
+function mustStop(state: ShardState, group: Group): Partial<ResetLiveOffsetsResponse> | null {
   const anonymous =
     "it commits offsets in transactions that name no member, as kafkajs's sendOffsets does, " +
     'so the coordinator cannot fence its old commits';

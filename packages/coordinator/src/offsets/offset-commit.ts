@@ -156,10 +156,13 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], { request, c
       const initialPartitionCount = initialCountOf(key, topicId);
       const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId, initialPartitionCount };
       const fence = fenceAfterCommit(state, entry?.latest, committer, offset);
+      const skippedBelow = state.jumps.skippedBelowAfter(entry?.latest, { key, topicId, offset, memberId }, context);
+      if (memberId === '') state.standaloneConsumers.onCommit(key, offset, context);
       const repeated = writes.get(name);
       if (repeated !== undefined) repeated.result.isIgnored = true;
       result.replacedOffset = entry?.latest?.offset ?? null;
-      writes.set(name, { key, value: fence === undefined ? value : { ...value, fence }, result });
+      const fenced = fence === undefined ? value : { ...value, fence };
+      writes.set(name, { key, value: skippedBelow === 0 ? fenced : { ...fenced, skippedBelow }, result });
     }
   }
   return [...writes.values()];

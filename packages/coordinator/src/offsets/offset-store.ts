@@ -27,11 +27,13 @@ export interface CommittedOffset {
   readonly fence?: ResetFence;
   /** Set if a transaction committed this offset for a group with members, without naming one of them. */
   readonly namesNoMember?: true;
+  /** Set if the group has skipped all records below this offset that the partition still has. See offset-jumps.ts. */
+  readonly skippedBelow?: number;
 }
 
 /** Protects the offset of a live reset from stale commits. See reset-fence.ts. */
 export interface ResetFence {
-  /** The wall-clock time at which the fence expires. */
+  /** The wall-clock time at which the fence expires. An unconfirmed `resumeOffset` applies beyond that time. */
   readonly untilMs: number;
   /** Whether a member has fetched the offset that the reset has set. */
   readonly isRead: boolean;
@@ -284,7 +286,7 @@ export class OffsetStore {
   }
 }
 
-const packedFlags = { commitTime: 1, fence: 2, namesNoMember: 4 } as const;
+const packedFlags = { commitTime: 1, fence: 2, namesNoMember: 4, skippedBelow: 8 } as const;
 
 /**
  * Packs a group's offsets into one string. An offset's commit time and topic id are stored only if they differ from the previous
@@ -299,14 +301,16 @@ function packOffsets({ topics }: GroupOffsets): string {
       const value = expectDefined(committed, 'an offset without a pending write is committed');
       packer.number(partition).number(value.offset).number(value.leaderEpoch).text(value.metadata);
       const hasOwnTime = value.commitTimestampMs !== previous?.commitTimestampMs;
-      const { fence, namesNoMember } = value;
+      const { fence, namesNoMember, skippedBelow } = value;
       packer.number(
         (hasOwnTime ? packedFlags.commitTime : 0) |
           (fence === undefined ? 0 : packedFlags.fence) |
-          (namesNoMember === true ? packedFlags.namesNoMember : 0),
+          (namesNoMember === true ? packedFlags.namesNoMember : 0) |
+          (skippedBelow === undefined ? 0 : packedFlags.skippedBelow),
       );
       if (hasOwnTime) packer.number(value.commitTimestampMs);
       if (fence !== undefined) packFence(packer, fence);
+      if (skippedBelow !== undefined) packer.number(skippedBelow);
       packer.number(value.expireTimestampMs).text(value.topicId === previous?.topicId ? '' : value.topicId);
       packer.number(value.initialPartitionCount);
       previous = value;
@@ -351,6 +355,7 @@ function unpackOffsets(packed: string): GroupOffsets {
       const marks = {
         ...((flags & packedFlags.fence) !== 0 && { fence: unpackFence(from) }),
         ...((flags & packedFlags.namesNoMember) !== 0 && { namesNoMember: true as const }),
+        ...((flags & packedFlags.skippedBelow) !== 0 && { skippedBelow: from.number() }),
       };
       const expireTimestampMs = from.number();
       topicId = from.text() || topicId;

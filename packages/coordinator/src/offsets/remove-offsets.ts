@@ -1,5 +1,6 @@
 /**
- * Writes tombstones for offsets and groups: on request (OffsetDelete, DeleteGroups), after topic deletion, and on expiry.
+ * Writes tombstones for offsets and groups: on request (OffsetDelete, DeleteGroups), after topic deletion, on expiry, and when
+ * memory is short.
  *
  * A group becomes Dead as soon as its tombstones are submitted, so that no join or commit can follow them in the log. Clients
  * get a retriable error meanwhile, and find no group once the tombstones are committed.
@@ -8,6 +9,7 @@ import { pushAll } from '@jackdaw/base';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
 import { workPerStep, type Task } from '../background-tasks.ts';
+import { sizeOfGroup } from '../group-size.ts';
 import type { Group } from '../group.ts';
 import { maxPendingTombstones, maxRecordsPerAppend } from '../limits.ts';
 import type { DeletableGroupResult, OffsetDeleteRequest, OffsetDeleteResponse } from '../messages.ts';
@@ -15,7 +17,8 @@ import { offsetCommitRecord } from '../records.ts';
 import { type Call, createGroup, dropGroup, type ShardState } from '../shard-state.ts';
 import type { DeletedTopic } from '../types.ts';
 import { planRemoval, type RemovedOffset } from './added-partitions.ts';
-import { offsetWeight, type CommittedOffset, type OffsetKey } from './offset-store.ts';
+import { offsetWeight, type OffsetKey } from './offset-store.ts';
+import { isKept, offsetsOf, outdatedOffsetsOf, pastRetentionTest, updateDormancy, type StoredOffset } from './retention.ts';
 
 interface Removal {
   readonly offsets: readonly RemovedOffset[];
@@ -163,22 +166,6 @@ export function deleteGroups(state: ShardState, { request: groupIds, reply }: De
   });
 }
 
-interface StoredOffset {
-  readonly key: OffsetKey;
-  readonly value: CommittedOffset;
-}
-
-/** Returns the offsets that the group will have once its pending writes complete. */
-function offsetsOf(state: ShardState, groupId: string): StoredOffset[] {
-  const all: StoredOffset[] = [];
-  for (const [topic, partitions] of state.offsets.topicsOf(groupId) ?? []) {
-    for (const [partition, { latest }] of partitions) {
-      if (latest !== null) all.push({ key: { groupId, topic, partition }, value: latest });
-    }
-  }
-  return all;
-}
-
 /** Returns the keys of offsets that exist only in open transactions. */
 function onlyInTransactions(state: ShardState, groupId: string): OffsetKey[] {
   return state.transactions.keysOf(groupId).filter((key) => !hasOffset(state, key));
@@ -225,20 +212,62 @@ export function* expireOffsets(state: ShardState): Task {
 function expireOffsetsOf(state: ShardState, groupId: string, cleanup: Cleanup): number {
   const group = state.groups.peek(groupId);
   if (group === undefined || group.state === 'Dead' || !group.isCommitted) return 0;
-  const isExpired = expiryOf(state, group);
-  const all = offsetsOf(state, groupId);
-  const { transactions } = state;
-  const isStale = (stored: StoredOffset): boolean => !group.isSubscribedTo(stored.key.topic) && isExpired(stored);
-  const expired = all.filter((stored) => isStale(stored) && !transactions.isOpen(stored.key));
-  const isUnused = group.isUnused() && expired.length === all.length && !transactions.hasGroup(groupId);
+  updateDormancy(state, groupId);
+  const isPastRetention = pastRetentionTest(state, group);
+  const expired = offsetsOf(state, groupId).filter((stored) => isPastRetention(stored) && !isKept(state, stored));
+  const removal = removalOf(state, group, expired);
+  cleanup.submit(removal);
+  const count = removal.offsets.length;
+  if (count > 0) state.onEvent({ kind: 'offsets-expired', count });
+  return count;
+}
+
+/** Plans the removal of these offsets, and of the group itself if it is empty and has no others. */
+function removalOf(state: ShardState, group: Group, removed: readonly StoredOffset[]): Removal {
+  const { groupId } = group;
+  const isUnused =
+    group.isUnused() && removed.length === offsetsOf(state, groupId).length && !state.transactions.hasGroup(groupId);
   // For an idle group, `group` is a temporary copy. Store it in the table, so that the table's entry is the one that is marked
   // Dead during the removal.
   if (isUnused) state.groups.set(groupId, group);
-  const expiredKeys = expired.map(({ key }) => key);
-  const offsets = planRemoval(state, groupId, expiredKeys);
-  cleanup.submit({ offsets, groups: isUnused ? [group] : [] });
-  if (offsets.length > 0) state.onEvent({ kind: 'offsets-expired', count: offsets.length });
-  return offsets.length;
+  const keys = removed.map(({ key }) => key);
+  return { offsets: planRemoval(state, groupId, keys), groups: isUnused ? [group] : [] };
+}
+
+export interface Eviction {
+  readonly groupIds: readonly string[];
+  /** No further group's offsets are removed once this much memory is freed. */
+  readonly bytes: number;
+  /** False if the groups have read all records at these offsets. */
+  readonly mayHaveUnread: boolean;
+}
+
+/** Removes the outdated offsets of the groups. `onDone` receives the estimated bytes, or null if the append has failed. */
+export function evictOffsets(state: ShardState, eviction: Eviction, onDone: (freedBytes: number | null) => void): void {
+  const offsets: RemovedOffset[] = [];
+  const groups: Group[] = [];
+  const groupIds: string[] = [];
+  let freedBytes = 0;
+  for (const groupId of eviction.groupIds) {
+    if (freedBytes >= eviction.bytes) break;
+    const outdated = outdatedOffsetsOf(state, groupId);
+    const group = state.groups.peek(groupId);
+    if (group === undefined || outdated.length === 0) continue;
+    const groupBytes = sizeOfGroup(state, groupId);
+    const offsetBytes = (state.offsets.sizeOf(groupId) * outdated.length) / state.offsets.entryCount(groupId);
+    const removal = removalOf(state, group, outdated);
+    if (removal.offsets.length === 0) continue;
+    freedBytes += removal.groups.length > 0 ? groupBytes : offsetBytes;
+    pushAll(offsets, removal.offsets);
+    pushAll(groups, removal.groups);
+    groupIds.push(groupId);
+  }
+  if (offsets.length === 0) return onDone(0);
+  submitRemoval(state, { offsets, groups }, (error) => {
+    if (error !== ErrorCode.NONE) return onDone(null);
+    state.onEvent({ kind: 'offsets-evicted', groupIds, count: offsets.length, mayHaveUnread: eviction.mayHaveUnread });
+    onDone(freedBytes);
+  });
 }
 
 /** Submits the tombstones of a background task, and bounds those in flight. */
@@ -261,15 +290,4 @@ class Cleanup {
     yield work;
     while (this.#pendingTombstones >= maxPendingTombstones) yield 'wait';
   }
-}
-
-/** Returns a predicate that tests whether one of the group's offsets has exceeded its retention. */
-function expiryOf(state: ShardState, group: Group): (stored: StoredOffset) => boolean {
-  const baseOf = group.expiryBase();
-  if (baseOf === null) return () => false;
-  return ({ key, value }) => {
-    if (value.expireTimestampMs !== -1) return state.trustedWallMs >= value.expireTimestampMs;
-    const startMs = Math.max(baseOf(value), state.topics.retentionStartMs?.(key.topic) ?? -Infinity);
-    return state.trustedWallMs - startMs >= state.config.offsetsRetentionMs;
-  };
 }

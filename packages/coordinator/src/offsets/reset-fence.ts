@@ -12,7 +12,8 @@
  * Until then they are stored, but members resume at the earlier offset, so a rebalance may repeat records and never skips any.
  *
  * The fence is part of the offset's record, so it survives a coordinator failover. It also expires, because some applications
- * seek to offsets that they store elsewhere, and never fetch the group's.
+ * seek to offsets that they store elsewhere, and never fetch the group's. An unconfirmed replay outlasts it: members resume at
+ * the earlier offset until one of them commits another position, however long the group is stopped.
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { CommittedPartition } from '../group.ts';
@@ -38,7 +39,7 @@ export interface Committer {
 export interface ProtectedOffset {
   readonly topic: string;
   readonly partition: number;
-  /** The wall-clock time at which the protection ends. */
+  /** The wall-clock time at which the protection ends. It is in the past if only an unconfirmed replay remains. */
   readonly untilMs: number;
   /** The offset at which a member would start. After a rewind, it can be below the committed offset. */
   readonly resumeOffset: number;
@@ -58,6 +59,11 @@ export function hasFence(state: ShardState, value: StoredOffset): boolean {
 
 function activeFenceOf({ wallMs }: ShardState, value: StoredOffset): ResetFence | undefined {
   return value?.fence !== undefined && value.fence.untilMs > wallMs ? value.fence : undefined;
+}
+
+/** Returns the offset at which a member starts. It is below the committed offset while that may be a position before a rewind. */
+export function resumeOffsetOf({ offset, fence }: CommittedOffset): number {
+  return fence === undefined || fence.resumeOffset < 0 ? offset : Math.min(offset, fence.resumeOffset);
 }
 
 /** A reset keeps what an earlier fence still protects. That includes a retry, which finds its own offset. */
@@ -130,12 +136,16 @@ export function fenceAfterCommit(
   offset: number,
 ): ResetFence | undefined {
   const { memberId, isTransactional } = committer;
-  const fence = activeFenceOf(state, previous);
-  if (fence === undefined || memberId === '') return undefined;
-  const hasMoved = offset !== previous?.offset;
+  if (previous?.fence === undefined || memberId === '') return undefined;
+  const { fence } = previous;
+  const hasMoved = offset !== previous.offset;
+  if (activeFenceOf(state, previous) === undefined) {
+    // The application has no old records left by now, so only the position that it has already sent can be stale.
+    return !hasMoved && !isTransactional && resumeOffsetOf(previous) < offset ? fence : undefined;
+  }
   const isInReplay = (position: number): boolean => position > fence.resumeOffset && position < fence.rewoundFrom;
   const mayBeBuffered =
-    fence.rewoundFrom > 0 && offset >= fence.rewoundFrom && !isInReplay(previous?.offset ?? -1) && !isNewClient(fence, committer);
+    fence.rewoundFrom > 0 && offset >= fence.rewoundFrom && !isInReplay(previous.offset) && !isNewClient(fence, committer);
   const isProgress = fence.committer === memberId && hasMoved && !mayBeBuffered;
   // A member that resumed before a transaction's offset would write that transaction's output twice.
   const isConfirmed = fence.resumeOffset >= 0 && (isTransactional || isProgress);
@@ -148,10 +158,10 @@ export function protectedOffsetsOf(state: ShardState, groupId: string): Protecte
   const found: ProtectedOffset[] = [];
   for (const [topic, offsets] of state.offsets.topicsOf(groupId) ?? []) {
     for (const [partition, { committed }] of offsets) {
-      const fence = activeFenceOf(state, committed);
-      if (committed === null || fence === undefined) continue;
-      const resumeOffset = fence.resumeOffset < 0 ? committed.offset : Math.min(committed.offset, fence.resumeOffset);
-      found.push({ topic, partition, untilMs: fence.untilMs, resumeOffset });
+      if (committed?.fence === undefined) continue;
+      const resumeOffset = resumeOffsetOf(committed);
+      if (activeFenceOf(state, committed) === undefined && resumeOffset === committed.offset) continue;
+      found.push({ topic, partition, untilMs: committed.fence.untilMs, resumeOffset });
     }
   }
   return found;
@@ -171,7 +181,7 @@ export function withResumeOffsets(
   const stored = state.offsets.topicsOf(response.groupId);
   for (const { name, partitions } of response.topics) {
     for (const result of partitions) {
-      const { resumeOffset = -1 } = activeFenceOf(state, stored?.get(name)?.get(result.partitionIndex)?.committed) ?? {};
+      const { resumeOffset = -1 } = stored?.get(name)?.get(result.partitionIndex)?.committed?.fence ?? {};
       if (resumeOffset < 0 || resumeOffset >= result.committedOffset) continue;
       if (!isMember(state, response.groupId, { memberId, clientId })) return response;
       Object.assign(result, { committedOffset: resumeOffset, committedLeaderEpoch: -1, metadata: '' });

@@ -47,6 +47,9 @@ export function transactionalCommit(state: ShardState, call: TransactionalCommit
     reply(response);
     return;
   }
+  if (request.memberId === '' && !namesNoMember(state, request)) {
+    for (const { key, value } of writes) state.standaloneConsumers.onCommit(key, value.offset, call.context);
+  }
   submit(state, request, {
     writes,
     onDone: (errorCode) => {
@@ -82,10 +85,13 @@ function acceptTopic(
       const key = { groupId, topic: name, partition: partition.partitionIndex };
       const previous = state.offsets.entry(key)?.latest;
       const fence = fenceAfterCommit(state, previous, committerOf(call.request), partition.committedOffset);
+      const commit = { key, topicId, offset: partition.committedOffset, memberId: call.request.memberId };
+      const skippedBelow = state.jumps.skippedBelowAfter(previous, commit, call.context);
       const value: CommittedOffset = {
         ...valueOf(state, partition, topicId, initialCountOf(key, topicId)),
         ...(fence !== undefined && { fence }),
         ...(namesNoMember(state, call.request) && { namesNoMember: true }),
+        ...(skippedBelow > 0 && { skippedBelow }),
       };
       result.replacedOffset = previous?.offset ?? null;
       accepted.push({ key, value, result });

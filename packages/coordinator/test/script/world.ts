@@ -18,6 +18,7 @@ import {
   type GroupConfig,
   type GroupEvent,
   GroupShard,
+  OffsetJumps,
   type Now,
   type RequestContext,
   type ShareGroupConfig,
@@ -47,7 +48,8 @@ export class World {
   config: GroupConfig = { ...defaultGroupConfig };
   addedPartitions: AddedPartitionsMode = 'from-start';
   /** Added to the context of every request. */
-  connection: Pick<RequestContext, 'connectedAtMs' | 'isSeek'> = {};
+  connection: Pick<RequestContext, 'connectedAtMs' | 'connection' | 'isSeek'> = {};
+  readonly jumps = new OffsetJumps();
   limits: Limits | undefined;
   memory: StateMemory | undefined;
   readonly topicIds = new Map<string, string>();
@@ -94,6 +96,7 @@ export class World {
       addedPartitions: () => this.addedPartitions,
       limits: this.limits,
       memory: this.memory,
+      jumps: this.jumps,
       consumerConfigOf: () => this.consumerConfig,
       shareConfigOf: () => this.shareConfig,
       streamsConfigOf: () => this.streamsConfig,

@@ -76,12 +76,14 @@ export const offsetCommitValue = message(
     /** The end of the range that the live reset has skipped, and whether a member has fetched the new offset. */
     skippedTo: tagged(ownTag + 4, since(4, int64)),
     isFenceRead: tagged(ownTag + 5, since(4, boolean)),
-    /** After a rewind, the offset at which members resume until the fence expires. */
+    /** After a rewind, the offset at which members resume until the replay is confirmed. */
     resumeOffset: tagged(ownTag + 6, since(4, int64, -1)),
     /** The start of the skipped range. */
     skippedFrom: tagged(ownTag + 7, since(4, int64)),
     /** The offset before a rewind whose replay is not confirmed yet. */
     rewoundFrom: tagged(ownTag + 8, since(4, int64)),
+    /** The group has skipped the records from the log start offset up to this offset. */
+    skippedBelow: tagged(ownTag + 9, since(4, int64)),
   },
 );
 export type OffsetCommitValue = Body<typeof offsetCommitValue>;

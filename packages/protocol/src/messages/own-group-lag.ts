@@ -1,6 +1,7 @@
 /**
  * Jackdaw-specific APIs for the lag of consumer groups and share groups. Clients send DescribeGroupLag and DescribeLagHistory to
- * group coordinators. A coordinator gets its data from other brokers with MeasureOffsets and ReadSharePositions.
+ * group coordinators. A coordinator gets its data from other brokers with MeasureOffsets and ReadSharePositions, and
+ * partition leaders send it ReportOffsetJumps.
  */
 import { api } from '../api.ts';
 import type { Body } from '../schema.ts';
@@ -16,6 +17,7 @@ import {
   ownTag,
   string,
   tagged,
+  uuid,
   withDefault,
 } from '../schema.ts';
 
@@ -23,6 +25,7 @@ const describeKey = 20_013;
 const historyKey = 20_014;
 export const measureOffsetsKey = 20_015;
 export const readSharePositionsKey = 20_016;
+export const reportOffsetJumpsKey = 20_018;
 
 /** The lag in one partition, or in all of a group's partitions. NaN means unknown. */
 const lagFields = {
@@ -44,6 +47,8 @@ const lagFields = {
   offsetsBeyondEnd: float64,
   /** The part of `stalledMs` since the consumer last worked on a backlog in another partition. */
   blockedMs: tagged(ownTag, withDefault(float64, -1)),
+  /** The records that the group has skipped and the partition still has. −1 if the broker does not track them. */
+  skippedRecords: tagged(ownTag + 1, withDefault(float64, -1)),
 };
 
 export const describeGroupLagRequest = message(
@@ -174,3 +179,26 @@ export const readSharePositionsResponse = message(
   },
 );
 export type ReadSharePositionsResponse = Body<typeof readSharePositionsResponse>;
+
+export const reportOffsetJumpsRequest = message(
+  { name: 'ReportOffsetJumpsRequest', key: reportOffsetJumpsKey, versions: [0, 0], flexibleFrom: 0 },
+  {
+    clientId: string,
+    clientHost: string,
+    /** Where the client has continued after its position was deleted. */
+    jumps: array({
+      topicId: uuid,
+      partition: int32,
+      fromOffset: int64,
+      toOffset: int64,
+      /** True if `toOffset` was above the log start offset. */
+      isSkip: boolean,
+    }),
+  },
+);
+export type OffsetJump = Body<typeof reportOffsetJumpsRequest>['jumps'][number];
+
+export const reportOffsetJumpsResponse = message(
+  { name: 'ReportOffsetJumpsResponse', key: reportOffsetJumpsKey, versions: [0, 0], flexibleFrom: 0 },
+  { errorCode: int16 },
+);

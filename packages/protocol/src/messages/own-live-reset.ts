@@ -12,7 +12,7 @@ const key = 20_095;
 export const liveResetOffsets = { none: -1, any: -2 } as const;
 
 /** Why the state of a group does not allow a live reset. */
-export type LiveResetRejection = 'must-stop' | 'uncommitted' | 'offset-moved' | 'open-transaction';
+export type LiveResetRejection = 'must-stop' | 'uncommitted' | 'offset-moved' | 'open-transaction' | 'standalone-consumer';
 
 export const resetLiveOffsetsRequest = message(
   { name: 'ResetLiveOffsetsRequest', key, versions: [0, 0], flexibleFrom: 0 },

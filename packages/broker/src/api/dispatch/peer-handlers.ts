@@ -62,6 +62,10 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
       ),
       peerHandler(peerApis.measureOffsets, (request) => measureOffsets(broker.features.lag.broker, request)),
       peerHandler(peerApis.readSharePositions, ({ groupIds }) => readSharePositions(broker.features.lag.broker, groupIds)),
+      peerHandler(peerApis.reportOffsetJumps, ({ jumps, ...client }) => {
+        for (const jump of jumps) broker.groups.jumps.add(jump, client, broker.clock.wallMs());
+        return Promise.resolve({ errorCode: 0 });
+      }),
       peerHandler(peerApis.cutBackup, (request) => broker.features.backup.cut(request)),
       peerHandler(peerApis.uploadBackup, (request) => broker.features.backup.upload(request)),
       peerHandler(peerApis.describeBackup, () => Promise.resolve(broker.features.backup.status())),

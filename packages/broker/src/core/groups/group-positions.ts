@@ -27,7 +27,10 @@ export interface GroupPositions {
 export interface TopicPositions {
   readonly topic: string;
   /** The group's offsets by partition. `committed` is null while the partition's first commit is being written. */
-  readonly offsets: ReadonlyMap<number, { readonly committed: { readonly offset: number } | null }>;
+  readonly offsets: ReadonlyMap<
+    number,
+    { readonly committed: { readonly offset: number; readonly skippedBelow?: number } | null }
+  >;
   /** True if the group consumes the whole topic, so partitions without a committed offset count as unread. */
   readonly isWhole: boolean;
 }
@@ -50,6 +53,28 @@ export function* groupPositions(shards: Iterable<GroupShard>, image: Topics): Ge
   for (const shard of all) {
     for (const group of shard.groups()) if (!yielded.has(group.groupId)) yield positionsOf(shard, group.groupId, group, image);
     for (const id of shard.groupIdsWithOffsets()) if (shard.group(id) === null) yield positionsOf(shard, id, null, image);
+  }
+}
+
+/**
+ * Like `groupPositions`, but leaves out the dormant groups and the offsets that other groups have stopped using. Those are kept
+ * only in case their consumers return, so they must not raise alerts or take time to measure.
+ */
+export function* recentGroupPositions(shards: Iterable<GroupShard>, image: Topics): Generator<GroupPositions> {
+  const all = [...shards];
+  const yielded = new Set<string>();
+  const recentPositionsOf = (shard: GroupShard, group: GroupView): GroupPositions => ({
+    ...positionsOf(shard, group.groupId, group, image),
+    topics: () => topicsOf(shard.recentOffsetsByTopic(group.groupId), group, image),
+  });
+  for (const shard of all) {
+    for (const group of shard.groupsWithMembers()) {
+      yielded.add(group.groupId);
+      yield recentPositionsOf(shard, group);
+    }
+  }
+  for (const shard of all) {
+    for (const group of shard.recentGroups()) if (!yielded.has(group.groupId)) yield recentPositionsOf(shard, group);
   }
 }
 

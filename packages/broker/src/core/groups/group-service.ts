@@ -3,7 +3,15 @@
  * runtime (`coordinators/coordinator-runtime.ts`) does the rest.
  */
 import { buggify, type Limits, type Randomness } from '@jackdaw/base';
-import { defaultGroupConfig, GroupShard, partitionFor, type GroupConfig, type GroupEvent } from '@jackdaw/coordinator';
+import {
+  defaultGroupConfig,
+  GroupShard,
+  OffsetJumps,
+  partitionFor,
+  StandaloneConsumers,
+  type GroupConfig,
+  type GroupEvent,
+} from '@jackdaw/coordinator';
 import type {
   AddedPartitionsMode,
   ConsumerGroupConfig,
@@ -15,7 +23,7 @@ import type {
   StateMemory,
   StreamsGroupConfig,
 } from '@jackdaw/coordinator';
-import type { ConfigView, MetadataDelta, MetadataImage, NumberKey } from '@jackdaw/metadata';
+import type { ConfigView, MetadataDelta, MetadataImage } from '@jackdaw/metadata';
 import { consumerGroupMetadataKey, ErrorCode, streamsGroupMetadataKey } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Coordinator } from '../coordinators/coordinator.ts';
@@ -51,6 +59,8 @@ export class GroupService implements Coordinator {
   readonly #options: GroupServiceOptions;
   readonly #runtime: CoordinatorRuntime<GroupShard>;
   readonly #topics: GroupTopics;
+  readonly #standaloneConsumers = new StandaloneConsumers();
+  readonly jumps = new OffsetJumps();
   readonly listings = new LargeListings();
   readonly rebalances = new RebalanceCount(consumerGroupMetadataKey.key);
   readonly streamsRebalances = new RebalanceCount(streamsGroupMetadataKey.key);
@@ -122,6 +132,11 @@ export class GroupService implements Coordinator {
     return bytes <= 0 ? null : (this.#runtime.shardAt(this.partitionOf(groupId) ?? -1)?.tryGrow(groupId, user, bytes) ?? null);
   }
 
+  /** Returns how many bytes of outdated offsets should be evicted. */
+  takeMemoryShortage(): number {
+    return this.#options.memory?.takeShortage() ?? 0;
+  }
+
   shards(): Iterable<GroupShard> {
     return this.#runtime.shards();
   }
@@ -164,6 +179,8 @@ export class GroupService implements Coordinator {
       addedPartitions: this.#options.addedPartitions,
       limits: this.#options.limits,
       memory: this.#options.memory,
+      jumps: this.jumps,
+      standaloneConsumers: this.#standaloneConsumers,
       consumerConfigOf,
       shareConfigOf,
       streamsConfigOf,
@@ -194,7 +211,7 @@ export function addedPartitionsModeOf(view: ConfigView): AddedPartitionsMode {
 }
 
 /** The coordinator's settings from the broker's configuration. */
-export function groupConfigOf(view: { number(name: NumberKey): number }): GroupConfig {
+export function groupConfigOf(view: ConfigView): GroupConfig {
   return {
     ...defaultGroupConfig,
     minSessionTimeoutMs: view.number('group.min.session.timeout.ms'),
@@ -203,6 +220,7 @@ export function groupConfigOf(view: { number(name: NumberKey): number }): GroupC
     maxSize: view.number('group.max.size'),
     offsetMetadataMaxBytes: view.number('offset.metadata.max.bytes'),
     offsetsRetentionMs: view.number('offsets.retention.minutes') * 60_000,
+    keepsOffsets: !view.isSet('offsets.retention.minutes'),
     offsetsRetentionCheckIntervalMs: view.number('offsets.retention.check.interval.ms'),
     commitTimeoutMs: view.number('offsets.commit.timeout.ms'),
   };

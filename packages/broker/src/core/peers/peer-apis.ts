@@ -26,6 +26,9 @@ import {
   readSharePositionsKey,
   readSharePositionsRequest,
   readSharePositionsResponse,
+  reportOffsetJumpsKey,
+  reportOffsetJumpsRequest,
+  reportOffsetJumpsResponse,
   uploadBackupKey,
   uploadBackupRequest,
   uploadBackupResponse,
@@ -72,6 +75,8 @@ export const peerApis = {
   uploadBackup: api(uploadBackupKey, uploadBackupRequest, uploadBackupResponse),
   describeBackup: ofKafka(apis.describeBackup),
   listClassicConsumers: api(listClassicConsumersKey, listClassicConsumersRequest, listClassicConsumersResponse),
+  // The following API requires `jackdaw.version` 8.
+  reportOffsetJumps: api(reportOffsetJumpsKey, reportOffsetJumpsRequest, reportOffsetJumpsResponse),
   // The following APIs require `share.version` 1.
   listOffsets: ofKafka(apis.listOffsets),
   initializeShareGroupState: ofKafka(apis.initializeShareGroupState),

@@ -2,7 +2,7 @@
 import { noOwner, type Slices } from '@jackdaw/base';
 import type { GroupShard, OwnerLookup } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
-import { groupPositions, positionsOfGroup, type GroupPositions } from '../../core/groups/group-positions.ts';
+import { positionsOfGroup, recentGroupPositions, type GroupPositions } from '../../core/groups/group-positions.ts';
 import { shareGroupPartitions } from '../../core/groups/share-group-partitions.ts';
 import { maxTrackedOf, type LagBroker } from './lag-broker.ts';
 import type { Position } from './partition-lag.ts';
@@ -23,8 +23,8 @@ export interface CoordinatedGroup {
 const maxShareIdsLength = 1_000_000;
 
 /**
- * Lists all groups, or only the one in `only`. A group that does not fit in the `lagPartitions` pool is left out, so its lag is
- * unknown. Groups with members go first, because abandoned ones pile up.
+ * Lists all groups that are not dormant, or only the one in `only`. A group that does not fit in the `lagPartitions` pool is left
+ * out, so its lag is unknown. Groups with members go first, because abandoned ones pile up.
  */
 export async function coordinatedGroups(
   broker: LagBroker,
@@ -68,7 +68,7 @@ async function listGroups(broker: LagBroker, slices: Slices): Promise<GroupPosit
   const maxGroups = maxTrackedOf(broker);
   const groups: GroupPositions[] = [];
   let idsLength = 0;
-  for (const group of groupPositions(broker.groups.shards(), broker.image())) {
+  for (const group of recentGroupPositions(broker.groups.shards(), broker.image())) {
     if (groups.length >= maxGroups) break;
     if (slices.isOver) await new Promise<void>(slices.next);
     if (!group.isShare || (idsLength += group.id.length) <= maxShareIdsLength) groups.push(group);
@@ -84,9 +84,15 @@ function committedPositions(group: GroupPositions, image: MetadataImage, room: n
     if (topic === null) continue;
     if (positions.length + (isWhole ? topic.partitions.size : offsets.size) > room) return null;
     for (const partition of (isWhole ? topic.partitions : offsets).keys()) {
-      const committed = offsets.get(partition)?.committed?.offset ?? -1;
+      const { offset: committed = -1, skippedBelow } = offsets.get(partition)?.committed ?? {};
       if (committed < 0 && !isWhole) continue;
-      positions.push({ topic: topic.name, partition, offset: Math.max(-1, Math.min(committed, logEnd)), finished: 0 });
+      positions.push({
+        topic: topic.name,
+        partition,
+        offset: Math.max(-1, Math.min(committed, logEnd)),
+        finished: 0,
+        skippedBelow,
+      });
     }
   }
   return positions;

@@ -21,6 +21,7 @@ const rows: readonly Row[] = [
   ['stalled_seconds', 'Longest time that a partition has had unread records without progress', (lag) => lag.stalledMs / 1_000],
   ['retention_used_ratio', 'How close an unread record is to the retention limit, from 0 to 1', (lag) => lag.retentionUsed],
   ['deleted_records', "Records between the group's offsets and the log start offsets", (lag) => lag.deletedRecords],
+  ['skipped_records', 'Records that the group has skipped, and that its topics still have', (lag) => lag.skippedRecords],
   ['offsets_beyond_end', "How far the group's offsets are above the ends of their partitions", (lag) => lag.offsetsBeyondEnd],
   [
     'omitted_partitions',

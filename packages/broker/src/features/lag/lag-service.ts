@@ -8,9 +8,11 @@ import type { BrokerFeature } from '../host/broker-feature.ts';
 import type { FeatureMetrics } from '../../runtime/metrics/family.ts';
 import { withPermit } from '../../runtime/time/permits.ts';
 import { coordinatedGroups } from './coordinated-groups.ts';
+import { JumpReporter } from './jump-reporter.ts';
 import { maxTrackedOf, type LagBroker } from './lag-broker.ts';
 import { lagFamilies } from './lag-metrics.ts';
 import { measureGroups, type MeasuredGroup } from './measure-groups.ts';
+import { OffsetEvictor } from './offset-evictor.ts';
 import { addLag, noLag, unknownLag } from './partition-lag.ts';
 import { SeriesTable, type SeriesPoint } from './series-table.ts';
 import { TrackedGroup } from './tracked-group.ts';
@@ -42,7 +44,9 @@ const maxRefreshWaitMs = 800;
 
 export class LagService implements BrokerFeature {
   readonly traffic: TrafficHistory;
+  readonly jumps: JumpReporter;
   readonly broker: LagBroker;
+  readonly #evictor: OffsetEvictor;
   readonly #history = new SeriesTable(['last', 'last', 'mean'], () => maxTrackedOf(this.broker));
   readonly #groups = new Map<string, TrackedGroup>();
   readonly #measurements = new FairSemaphore(maxConcurrentMeasurements);
@@ -57,6 +61,8 @@ export class LagService implements BrokerFeature {
   constructor(broker: LagBroker) {
     this.broker = broker;
     this.traffic = new TrafficHistory(broker);
+    this.jumps = new JumpReporter(broker);
+    this.#evictor = new OffsetEvictor(broker);
   }
 
   get groups(): ReadonlyMap<string, TrackedGroup> {
@@ -140,6 +146,7 @@ export class LagService implements BrokerFeature {
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
+    this.#evictor.close();
   }
 
   readonly #previousOf = (groupId: string): MeasuredGroup | undefined => this.#groups.get(groupId)?.measured;

@@ -14,6 +14,8 @@ export interface Position {
   readonly offset: number;
   /** The records after `offset` that a share group has finished. */
   readonly finished: number;
+  /** The group has skipped the records from the log start offset up to this offset. */
+  readonly skippedBelow?: number | undefined;
 }
 
 export interface Lag {
@@ -25,6 +27,7 @@ export interface Lag {
   readonly retentionUsed: number;
   readonly expiresInMs: number;
   readonly deletedRecords: number;
+  readonly skippedRecords: number;
   readonly offsetsBeyondEnd: number;
 }
 
@@ -33,6 +36,7 @@ export class PartitionLag implements Position {
   readonly partition: number;
   readonly offset: number;
   readonly finished: number;
+  readonly skippedBelow: number;
   /** The records that the group has finished since the last history sample. */
   consumed = 0;
   /** The monotonic time at which the timestamp was last read, or 0 if it never was. */
@@ -65,11 +69,12 @@ export class PartitionLag implements Position {
   #finishedTimestampMs: number = unreadTimestamps.missing;
 
   /** `previous` is the last measurement of the same group and partition. */
-  constructor({ topic, partition, offset, finished }: Position, previous: PartitionLag | undefined) {
+  constructor({ topic, partition, offset, finished, skippedBelow = 0 }: Position, previous: PartitionLag | undefined) {
     this.topic = topic;
     this.partition = partition;
     this.offset = offset;
     this.finished = finished;
+    this.skippedBelow = skippedBelow;
     if (previous === undefined) return;
     const progress = offset + finished - previous.offset - previous.finished;
     this.consumed = previous.consumed + (progress > 0 && previous.offset >= 0 ? progress : 0);
@@ -147,7 +152,8 @@ export class PartitionLag implements Position {
     const hasMissedRecords = !this.isCopied && this.offset >= 0 && this.offset < startOffset;
     const deletedRecords = hasMissedRecords ? Math.max(1, startOffset - position) : 0;
     const offsetsBeyondEnd = isShare ? 0 : Math.max(0, this.offset - endOffset);
-    if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords, offsetsBeyondEnd };
+    const skippedRecords = Math.max(0, Math.min(this.skippedBelow, endOffset) - startOffset);
+    if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords, skippedRecords, offsetsBeyondEnd };
     const stalledMs = this.stalledMs(context);
     return {
       lagRecords,
@@ -157,6 +163,7 @@ export class PartitionLag implements Position {
       retentionUsed: this.#retentionUsed,
       expiresInMs: this.#expiresInMs < 0 ? Number.NaN : this.#expiresInMs,
       deletedRecords,
+      skippedRecords,
       offsetsBeyondEnd,
     };
   }
@@ -183,6 +190,7 @@ export const noLag: Lag = {
   retentionUsed: 0,
   expiresInMs: Number.NaN,
   deletedRecords: 0,
+  skippedRecords: 0,
   offsetsBeyondEnd: 0,
 };
 
@@ -194,6 +202,7 @@ export const unknownLag: Lag = {
   retentionUsed: Number.NaN,
   expiresInMs: Number.NaN,
   deletedRecords: Number.NaN,
+  skippedRecords: Number.NaN,
   offsetsBeyondEnd: Number.NaN,
 };
 
@@ -208,6 +217,7 @@ export function addLag(a: Lag, b: Lag): Lag {
     retentionUsed: knownOr(Math.max(a.retentionUsed, b.retentionUsed), a.retentionUsed, b.retentionUsed),
     expiresInMs: nearer.expiresInMs,
     deletedRecords: knownOr(a.deletedRecords + b.deletedRecords, a.deletedRecords, b.deletedRecords),
+    skippedRecords: knownOr(a.skippedRecords + b.skippedRecords, a.skippedRecords, b.skippedRecords),
     offsetsBeyondEnd: knownOr(a.offsetsBeyondEnd + b.offsetsBeyondEnd, a.offsetsBeyondEnd, b.offsetsBeyondEnd),
   };
 }

@@ -7,7 +7,7 @@
 import type { Slices } from '@jackdaw/base';
 import { configResourceTypes, isRepartitionTopic, queueOfTopic, scheduledTopicOf, type MetadataImage } from '@jackdaw/metadata';
 import { deadLetterTopicKey, dependentResourceOf, redriveLogOf, type TopicDependentKind } from '@jackdaw/protocol';
-import { groupPositions, type GroupPositions } from '../../core/groups/group-positions.ts';
+import { recentGroupPositions, type GroupPositions } from '../../core/groups/group-positions.ts';
 import type { GroupService } from '../../core/groups/group-service.ts';
 import { shareGroupPartitions } from '../../core/groups/share-group-partitions.ts';
 import type { LagService } from '../lag/lag-service.ts';
@@ -69,7 +69,7 @@ export async function findDependents(sources: DependentSources, slices: Slices, 
 
   const shards = [...groups.shards()];
   const wereActive = shards.every(({ isActive }) => isActive);
-  for (const group of groupPositions(shards, image)) {
+  for (const group of recentGroupPositions(shards, image)) {
     if (slices.isOver) await new Promise<void>(slices.next);
     const { id: name, shard } = group;
     const topology = shard.streamsTopicsOf(name);

@@ -4,7 +4,7 @@
  * replica.
  */
 import type { BrokerServices } from '../../api/dispatch/broker-services.ts';
-import { groupPositions } from '../../core/groups/group-positions.ts';
+import { recentGroupPositions } from '../../core/groups/group-positions.ts';
 import type { Partition } from '../../core/replica/partition.ts';
 import type { MeasuredGroup } from '../../features/lag/measure-groups.ts';
 import type { PartitionLag } from '../../features/lag/partition-lag.ts';
@@ -196,7 +196,7 @@ interface GroupOffset {
  */
 function* groupOffsets({ groups, replicas, image, features }: BrokerServices): Generator<GroupOffset | 'pause'> {
   let examined = 0;
-  for (const positions of groupPositions(groups.shards(), image())) {
+  for (const positions of recentGroupPositions(groups.shards(), image())) {
     const { id: group } = positions;
     const sampledLagOf = sampledLags(features.lag.groups.get(group)?.measured);
     yield 'pause';

@@ -420,6 +420,18 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       this.#loggers.of('groups').warn({ ...details, protectedUntil }, `group: commit ${event.outcome} after a live reset`);
       return;
     }
+    if (event.kind === 'offsets-evicted') {
+      const { groupIds, count, mayHaveUnread } = event;
+      const evicted = {
+        count,
+        groupCount: groupIds.length,
+        firstGroupIds: groupIds.slice(0, 10).map((id) => clientText(id)),
+        mayHaveUnread,
+      };
+      const message = 'group: outdated offsets evicted, because jackdaw.coordinator.max.bytes is nearly reached';
+      this.#loggers.of('groups')[mayHaveUnread ? 'warn' : 'info'](evicted, message);
+      return;
+    }
     const { kind, ...fields } = event;
     const line = `group: ${kind.replaceAll('-', ' ')}`;
     // Every coordinator partition on this broker reports the same stall.

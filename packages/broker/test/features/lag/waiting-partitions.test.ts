@@ -68,6 +68,13 @@ test('a slow consumer is stuck five minutes after its last commit', () => {
 });
 
 test('a stall that an older broker reports is stuck', () => {
-  const lag = { stalledMs: 6 * minuteMs, blockedMs: -1, retentionUsed: 0, deletedRecords: 0, offsetsBeyondEnd: 0 };
+  const lag = {
+    stalledMs: 6 * minuteMs,
+    blockedMs: -1,
+    retentionUsed: 0,
+    deletedRecords: 0,
+    skippedRecords: 0,
+    offsetsBeyondEnd: 0,
+  };
   assert.deepEqual(warningsOf(lag, true, defaultStuckAfterMs), ['stuck']);
 });

@@ -239,6 +239,7 @@ function reportProtection({ out }: Context, { group, rows, measured }: GroupView
   const texts = protectedOffsetsText(
     measured?.protectedOffsets ?? [],
     ({ topic, partition }) => committed.get(partitionKey(topic, partition)) ?? null,
+    Date.now(),
   );
   for (const text of texts) out.note(`${group.groupId}: ${text}`);
 }
