@@ -45,7 +45,7 @@ export { GroupShard } from './group-shard.ts';
 export { liveResetError } from './offsets/live-reset.ts';
 export { OffsetJumps } from './offsets/offset-jumps.ts';
 export { StandaloneConsumers } from './offsets/standalone-consumers.ts';
-export { isAdminTool } from './offsets/reset-fence.ts';
+export { isAdminTool } from './offsets/admin-tools.ts';
 export { isImpliedOffset, offsetFetchGroupsOf, offsetFetchResponseOf } from './offsets/offset-fetch.ts';
 export { assignors, type Assignor } from './consumer/assignor.ts';
 export { maxStepsPerCall, PatternMatcher } from './consumer/pattern-matcher.ts';

@@ -13,8 +13,9 @@ import type { OffsetCommitRequest, OffsetCommitRequestTopic, OffsetCommitRespons
 import type { Call, ShardState } from '../shard-state.ts';
 import type { CommitEffect } from '../types.ts';
 import { initialPartitionCounts } from './added-partitions.ts';
+import { isAdminTool } from './admin-tools.ts';
 import type { OffsetKey } from './offset-store.ts';
-import { fenceAfterCommit, isAdminTool, staleCommitTest } from './reset-fence.ts';
+import { fenceAfterCommit, staleCommitTest } from './reset-fence.ts';
 import { submitOffsets, type NewOffset } from './submit-offsets.ts';
 
 export type CommitCall = Call<OffsetCommitRequest, OffsetCommitResponse>;

@@ -8,8 +8,8 @@
 import { LruMap } from '@jackdaw/base';
 import type { OffsetJump } from '@jackdaw/protocol';
 import type { RequestContext } from '../types.ts';
+import { isAdminTool } from './admin-tools.ts';
 import type { CommittedOffset, OffsetKey } from './offset-store.ts';
-import { isAdminTool } from './reset-fence.ts';
 
 type Client = Pick<RequestContext, 'clientId' | 'clientHost' | 'connectedAtMs'>;
 

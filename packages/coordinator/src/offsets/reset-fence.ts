@@ -47,11 +47,6 @@ export interface ProtectedOffset {
 
 type StoredOffset = CommittedOffset | null | undefined;
 
-/** Whether the client id is the default one of a tool that resets offsets. */
-export function isAdminTool(clientId: string): boolean {
-  return clientId === 'jackdaw-console' || clientId === 'jackdaw-cli' || clientId.startsWith('adminclient-');
-}
-
 /** Whether the offset comes from a live reset, and no member has fetched it yet. */
 export function hasFence(state: ShardState, value: StoredOffset): boolean {
   return activeFenceOf(state, value)?.isRead === false;

@@ -6,8 +6,8 @@
  */
 import { LruMap } from '@jackdaw/base';
 import type { ClientConnection, RequestContext } from '../types.ts';
+import { isAdminTool } from './admin-tools.ts';
 import type { OffsetKey } from './offset-store.ts';
-import { isAdminTool } from './reset-fence.ts';
 
 export interface StandaloneConsumer {
   readonly clientId: string;

@@ -89,7 +89,8 @@ async function* candidatesOf(shard: GroupShard, slices: Slices): AsyncGenerator<
     count += offsets.length;
     if (count < maxOffsetsPerStep) continue;
     yield candidates;
-    [candidates, count] = [new Map(), 0];
+    candidates = new Map();
+    count = 0;
   }
   if (count > 0) yield candidates;
 }
