@@ -28,6 +28,8 @@ const release = values.checkout === undefined ? currentRelease : releaseOf(value
 const drivers = await skipIfMissing(installDrivers);
 mkdirSync(dirname(outputFile), { recursive: true });
 const results = await runFaults(sides, chosenFaults, {
+  // By default Jackdaw treats acks=1 like acks=all, which would leave the handover untested. Kafka ignores this key.
+  settings: ['jackdaw.acks1.mode=leader'],
   measure: (cluster, fault) => measure(cluster, fault, drivers),
   hasPassed,
   formatProgress: (_fault, writers) => formatProgress(writers),

@@ -24,7 +24,8 @@ The brokers and clients shared ${cpus().length} cores (${cpus()[0]?.model}), wit
 
 The acknowledged records that are lost although no broker dies. Three producers without idempotence write at the same time,
 each ${1_000 / periodMs} records per second to each of three partitions. Every broker leads one partition and follows the others.
-Only the restarts affect the active controller.
+Only the restarts affect the active controller. Jackdaw acknowledges \`acks=1\` before replication here, as Kafka does.
+That is \`jackdaw.acks1.mode=leader\`, and not its default.
 
 Seconds are the writes of the partition that lost the most. Duplicates and errors are listed where there were any. Errors are
 records whose failure reached the application, which do not count as lost.

@@ -1,7 +1,7 @@
 /**
- * P6: the rate and latency of `acks=1` writes to a leader that has CPU to spare, with healthy followers and with slow ones. The
- * leader holds such writes only while its own sending falls behind, so compare a change to that with the last release (`--peer
- * DIR`).
+ * P6: the rate and latency of `acks=1` writes with `jackdaw.acks1.mode=leader`, which is not the default. The leader has CPU to
+ * spare, and healthy or slow followers. It holds such writes only while its own sending falls behind, so compare a change to that
+ * with the last release (`--peer DIR`).
  */
 import { whyNoLibraries } from '../../test/faults/preload/compile.ts';
 import type { NetworkVolume } from '../cluster/network-volume.ts';
@@ -23,12 +23,12 @@ function withFollowers(kind: 'healthy' | 'slow'): Workload {
   const name = `acks1-${kind}-followers`;
   return {
     name,
-    title: `one record at a time, linger 0, acks=1, ${kind} followers`,
+    title: `one record at a time, linger 0, acks=1 in leader mode, ${kind} followers`,
     rows: ['P6'],
     sides: ['jackdaw'],
     ...(kind === 'slow' && { whyNot: whyNoLibraries }),
     figures: loads.flatMap((load): MetricSpec[] => {
-      const [key, label] = [`${name}.${load.name}`, `acks=1, ${kind} followers, ${load.label}`];
+      const [key, label] = [`${name}.${load.name}`, `acks=1 in leader mode, ${kind} followers, ${load.label}`];
       return [
         { row: 'P6', key: `${key}.rate`, label: `${label}: rate`, unit: 'records/s', better: 'more' },
         { row: 'P6', key: `${key}.p50`, label: `${label}: ack p50`, unit: 'ms', better: 'less' },
@@ -39,8 +39,8 @@ function withFollowers(kind: 'healthy' | 'slow'): Workload {
       const cluster = await context.own({
         nodes: 3,
         voters: 1,
-        // Otherwise the slow followers would be removed from the ISR.
-        settings: ['jackdaw.sideline.enable=false'],
+        // Sidelining would remove the slow followers from the ISR.
+        settings: ['jackdaw.acks1.mode=leader', 'jackdaw.sideline.enable=false'],
         volumeOf: (nodeId) => (kind === 'slow' && nodeId !== leaderId ? slowVolume : undefined),
       });
       for (const load of loads) {

@@ -1,4 +1,7 @@
-/** P6: the latency of an `acks=1` write, one record at a time. Kafka's tools report only whole milliseconds. */
+/**
+ * P6: the latency of an `acks=1` write with default settings, one record at a time. Jackdaw waits for the fsyncs of all in-sync
+ * replicas, and Kafka only for the leader's append. Kafka's tools report only whole milliseconds.
+ */
 import { everySide, type Workload } from '../run/workload.ts';
 import { produceSteadily } from '../tools/steady-producer.ts';
 import { freshTopic } from './topics.ts';
@@ -9,8 +12,8 @@ export const acks1Latency: Workload = {
   rows: ['P6'],
   sides: everySide,
   figures: [
-    { row: 'P6', key: 'acks1.p50', label: 'ack with acks=1, p50', unit: 'ms', better: 'less' },
-    { row: 'P6', key: 'acks1.p99', label: 'ack with acks=1, p99', unit: 'ms', better: 'less' },
+    { row: 'P6', key: 'acks1.p50', label: 'ack with acks=1 and default settings, p50', unit: 'ms', better: 'less' },
+    { row: 'P6', key: 'acks1.p99', label: 'ack with acks=1 and default settings, p99', unit: 'ms', better: 'less' },
   ],
   isOnWarmCluster: true,
   async run(context) {

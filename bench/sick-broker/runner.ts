@@ -25,6 +25,8 @@ export interface Result<F, M> {
 }
 
 interface Benchmark<F, M> {
+  /** Broker settings, as "key=value". */
+  readonly settings?: readonly string[];
   /** Must create a topic with the fault's name, and heal the fault. */
   readonly measure: (cluster: FaultCluster, fault: F) => Promise<M>;
   readonly hasPassed: (measurement: M, fault: F, side: SideName) => boolean;
@@ -34,7 +36,7 @@ interface Benchmark<F, M> {
 }
 
 /** Small internal topics shorten the setup. */
-const settings = ['offsets.topic.num.partitions=6', 'transaction.state.log.num.partitions=6'];
+const commonSettings = ['offsets.topic.num.partitions=6', 'transaction.state.log.num.partitions=6'];
 
 export async function runFaults<F extends FaultShape, M>(
   sides: readonly Side[],
@@ -42,6 +44,7 @@ export async function runFaults<F extends FaultShape, M>(
   benchmark: Benchmark<F, M>,
 ): Promise<Result<F, M>[]> {
   const launch = underMisbehaviour.bind(undefined, buildMisbehaviour(makeDirectory('sick-broker')));
+  const settings = [...commonSettings, ...(benchmark.settings ?? [])];
   const results: Result<F, M>[] = [];
   for (const side of sides) {
     let cluster: FaultCluster | undefined;

@@ -50,10 +50,8 @@ test('topics are created, extended, emptied and deleted', async () => {
     const metadata = await admin.metadata({ topics: [name], forceUpdate: true });
     return metadata.topics.get(name)?.partitions.length === 5;
   });
-  // This client defaults to acks=1, with which the high watermark may lag behind acknowledged records.
-  const acks = ProduceAcks.ALL;
   const producer = newProducer();
-  for (let i = 0; i < 10; i++) await producer.send({ acks, messages: [{ topic: name, partition: 0, value: `${i}` }] });
+  for (let i = 0; i < 10; i++) await producer.send({ messages: [{ topic: name, partition: 0, value: `${i}` }] });
   await producer.close();
   const [deleted] = await admin.deleteRecords({ topics: [{ name, partitions: [{ partition: 0, offset: 6n }] }] });
   assert.equal(deleted?.partitions[0]?.lowWatermark, 6n);

@@ -25,14 +25,18 @@ test('a hung disk blocks neither reads from other disks nor new topics', { skip:
   mkdirSync(dataDir, { recursive: true });
   const layout = { nodeId: 1, host: '127.0.0.1', port, controllerPort, dataDir, outputFile: '' };
   const env = underMisbehaviour(buildMisbehaviour(base), layout, { file: '', args: [], env: { UV_USE_IO_URING: '0' } }).env;
-  const settings = [`log.dirs=${dataDir}/hung,${dataDir}/sound`, `metadata.log.dir=${dataDir}/sound`];
+  const settings = [
+    `log.dirs=${dataDir}/hung,${dataDir}/sound`,
+    `metadata.log.dir=${dataDir}/sound`,
+    'jackdaw.acks1.mode=leader',
+  ];
   const broker = new BrokerProcess({ port, controllerPort, dataDir, settings, env: env as Record<string, string> });
   try {
     await broker.whenServing();
     await createTopic(port, 'busy', { partitions });
     const connection = await RawConnection.open(port);
     misbehave(layout, [{ call: 'sync', delayMs: [60_000, 60_000], part: '/hung/busy' }]);
-    // With acks=1, the write is acknowledged at the request's timeout even if its fsync has not finished.
+    // In this mode, an acks=1 write is acknowledged at the request's timeout even if its fsync has not finished.
     for (let partition = 0; partition < partitions; partition++) {
       const written = await produce(connection, {
         topic: 'busy',

@@ -55,6 +55,7 @@ async function withBacklog(t: TestContext, records: number, leaderSettings: read
   const leader = start(3, jackdawBin, [
     'process.roles=broker',
     `advertised.listeners=PLAINTEXT://${host}:${portOf(3)},CONTROLLER://${host}:${proxy.port}`,
+    'jackdaw.acks1.mode=leader',
     `replica.fetch.max.bytes=${recordBytes}`,
     `replica.fetch.response.max.bytes=${recordBytes}`,
     ...leaderSettings,

@@ -118,6 +118,7 @@ test('a new leader loads ids and releases from its log, and confirms no duplicat
   assert.deepEqual(await send(three, 'moved', ['before=0']), ['NONE']);
   await alterConfigs(client, { type: 'topic', name: 'moved' }, [
     { key: 'jackdaw.dedup.window.ms', operation: 'set', value: '600000' },
+    { key: 'jackdaw.acks1.mode', operation: 'set', value: 'leader' },
   ]);
   await three.waitForLeader('moved', 0);
   await three.waitFor('the window', async () => (await send(three, 'moved', ['before=0']))[0] === 'INVALID_RECORD');

@@ -1,9 +1,9 @@
 /**
  * Produce v3–13: appends one record batch to each partition in the request (`append/appender.ts`).
  *
- * acks=all waits for the high watermark. acks=1 responds immediately, or after the fsync if the leader is the only in-sync
- * replica. acks=0 gets no response, and an error closes the connection, as in Kafka. v10+ returns the new leader if leadership
- * has moved (KIP-951). v13 uses topic ids.
+ * acks=all waits for the high watermark, and by default so does acks=1. With `jackdaw.acks1.mode=leader`, acks=1 responds
+ * immediately, or after the fsync if the leader is the only in-sync replica. acks=0 gets no response, and an error closes the
+ * connection, as in Kafka. v10+ returns the new leader if leadership has moved (KIP-951). v13 uses topic ids.
  */
 import type { MetadataImage } from '@jackdaw/metadata';
 import { apis, ErrorCode, type ProduceRequest, type ProduceResponseDraft } from '@jackdaw/protocol';

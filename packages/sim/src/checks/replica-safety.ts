@@ -19,6 +19,7 @@ import type { Partition } from '@jackdaw/broker';
 import type { PartitionLog } from '@jackdaw/log';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { PartitionLeader } from '@jackdaw/replication';
+import { hasWeakWrites } from '../workload/plan.ts';
 import { fail } from './check.ts';
 import type { CommittedRecords } from './committed-records.ts';
 import { isPageCacheRun, type GhostPartition, type GhostPartitions } from './ghost-partition.ts';
@@ -227,11 +228,10 @@ function expectOwnDirectory({ live, ghost, localReplica }: SeenReplica, log: Par
   fail('OwnDirectory', `${ghost.name} on ${live.label}, of topic ${localReplica.topicId}, is in the directory of another topic`);
 }
 
-/** Checks that nothing is appended below min ISR. Applies only to runs in which every producer uses acks=all. */
+/** Checks that nothing is appended below min ISR. Applies only to runs in which every write waits for the ISR. */
 function expectMinIsr({ live, ghost, logEnd, partitionEpoch }: SeenReplica, leader: PartitionLeader, log: PartitionLog): void {
   if (log.logEndOffset <= logEnd || !leader.isUnderMinIsr || leader.partitionEpoch !== partitionEpoch) return;
-  const { weakSenders, steadyWriters } = live.cluster.plan.workload;
-  if (weakSenders > 0 || steadyWriters !== undefined) return;
+  if (hasWeakWrites(live.cluster.plan.workload)) return;
   fail(
     'MinIsrBeforeAppend',
     `${live.label} leads ${ghost.name} and appends at ${logEnd} with the ISR ${[...leader.committedIsr].join()}`,

@@ -8,6 +8,7 @@ import { Prng } from '@jackdaw/base';
 import { administrator, hasLogins } from '../node/logins.ts';
 import { clientPort, rpcPort, SimNode } from '../node/sim-node.ts';
 import type { Trace } from '../kernel/trace.ts';
+import { hasWeakWrites } from '../workload/plan.ts';
 import { World } from '../world/world.ts';
 import type { NodePlan, RunPlan } from './plan.ts';
 
@@ -35,13 +36,14 @@ export class SimCluster {
 
   #newNode({ id, roles, clockFault, settings }: NodePlan, host?: string): SimNode {
     const { plan } = this;
+    const acksOneMode = hasWeakWrites(plan.workload) ? { 'jackdaw.acks1.mode': 'leader' } : {};
     return new SimNode({
       id,
       ...(host !== undefined && { host }),
       world: this.world,
       // A duplicate process needs its own seed, so that it does not generate the same ids as the original.
       seed: (plan.seed ^ (id * 0x9e3779b1) ^ (host === undefined ? 0 : 0x6475706c + this.duplicates.length)) >>> 0,
-      settings: { ...plan.settings, ...settings, ...quorumOf(plan, { id, roles }), 'process.roles': roles },
+      settings: { ...acksOneMode, ...plan.settings, ...settings, ...quorumOf(plan, { id, roles }), 'process.roles': roles },
       clockFault: { ...clockFault },
       onFatal: (node, error) => {
         this.note(node.host, `the broker ended by itself: ${error.message}`);

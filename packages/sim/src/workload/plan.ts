@@ -187,6 +187,11 @@ export const laterTopics = {
 export const narrowBytes = 400;
 export const retryDelaysMs: readonly number[] = [100, 350];
 
+/** Whether the brokers run with `jackdaw.acks1.mode=leader`, because a producer is meant to write records that may be lost. */
+export function hasWeakWrites({ weakSenders, steadyWriters }: WorkloadPlan): boolean {
+  return weakSenders > 0 || steadyWriters !== undefined;
+}
+
 export function hasTransactions({ transactors = 0, copiers = 0 }: WorkloadPlan): boolean {
   return transactors + copiers > 0;
 }

@@ -1,13 +1,15 @@
 /**
  * The workload's producers. Idempotent and non-idempotent producers use acks=all, with either long or short delivery timeouts.
- * Other producers use acks=1 or acks=0. All of them send in bursts. Some records are partitioned by key and others have an
- * explicit partition, and some batches are compressed.
+ * Weak producers use acks=1 or acks=0, and may lose records. In a run without them, the brokers treat acks=1 like acks=all, and
+ * one of the other producers relies on that (A34). All of them send in bursts. Some records are partitioned by key and others
+ * have an explicit partition, and some batches are compressed.
  */
 import { errorMessageOf } from '@jackdaw/base';
 import { KafkaError, partitionForKey, partitionKey, Producer, type CompressionName, type ProducerRecord } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { SimClient } from '../node/sim-client.ts';
 import { withRetries, pauseOf, pick, type WorkloadContext } from './context.ts';
+import { hasWeakWrites } from './plan.ts';
 import { toValue } from './values.ts';
 
 interface SenderPlan {
@@ -54,7 +56,11 @@ function sendersOf({ plan }: WorkloadContext): SenderPlan[] {
     Array.from({ length: count }, (_, i) => ({ name: `${senderPrefix}${kind}-${i + 1}`, ...fields(i) }));
   return [
     ...many(idempotentSenders, 'idempotent', () => ({ isIdempotent: true, acks: -1, deliveryTimeoutMs: timeoutMs })),
-    ...many(plainSenders, 'plain', () => ({ isIdempotent: false, acks: -1, deliveryTimeoutMs: timeoutMs })),
+    ...many(plainSenders, 'plain', (i) => ({
+      isIdempotent: false,
+      acks: i === 1 && !hasWeakWrites(plan.workload) ? 1 : -1,
+      deliveryTimeoutMs: timeoutMs,
+    })),
     ...many(hastySenders, 'hasty', (i) => ({ isIdempotent: i % 2 === 0, acks: -1, deliveryTimeoutMs: hastyTimeoutMs })),
     ...many(weakSenders, 'weak', (i) => ({ isIdempotent: false, acks: i % 2 === 0 ? 1 : 0, deliveryTimeoutMs: hastyTimeoutMs })),
   ];
@@ -107,7 +113,8 @@ class Sender {
     const { name: process, acks } = this.#plan;
     const value = `${process}-${this.#sequence++}`;
     const { record, key } = this.#toRecord(value);
-    recorder.add({ op: 'send', type: 'invoke', process, key, value, ...(acks === -1 ? {} : { isWeak: true }) });
+    const isWeak = acks !== -1 && hasWeakWrites(this.#context.plan.workload);
+    recorder.add({ op: 'send', type: 'invoke', process, key, value, ...(isWeak && { isWeak }) });
     try {
       const { orderedKeys } = this.#context.plan.workload;
       const isKeyed = orderedKeys !== undefined && record.partition !== undefined;

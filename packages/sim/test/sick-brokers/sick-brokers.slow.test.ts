@@ -229,14 +229,17 @@ for (const seconds of [12, 40]) {
 }
 
 test('a leader that was replaced during a pause rejects the acks=1 write that has waited for it', () =>
-  underLoad((loaded) => {
-    const { victim } = loaded;
-    const partition = loaded.partitions.findIndex(({ leader }) => leader === victim.id);
-    assert.equal(loaded.writeToLeaderOnly(partition), true);
-    victim.pause(2_800);
-    assert.equal(loaded.writeToLeaderOnly(partition), false);
-    assert.notEqual(loaded.partitions[partition]?.leader, victim.id);
-  }));
+  underLoad(
+    (loaded) => {
+      const { victim } = loaded;
+      const partition = loaded.partitions.findIndex(({ leader }) => leader === victim.id);
+      assert.equal(loaded.writeToLeaderOnly(partition), true);
+      victim.pause(2_800);
+      assert.equal(loaded.writeToLeaderOnly(partition), false);
+      assert.notEqual(loaded.partitions[partition]?.leader, victim.id);
+    },
+    { settings: { 'jackdaw.acks1.mode': 'leader' } },
+  ));
 
 test('nothing moves when a replica is 80 ms away in each direction', () =>
   underLoad((loaded) => {

@@ -461,6 +461,8 @@ test('A20: a corrupt leader epoch is not rewritten while a stopped replica has t
     for (const id of [1, 2, 3]) assert.deepEqual(Uint8Array.from(cluster.node(id).disk.contentOf(segment) ?? []), original);
   }));
 
+const leaderAcks = { 'jackdaw.acks1.mode': 'leader' };
+
 /** Leader 1 crashes with uncommitted batches, whose epoch then changes to that of the batch that replaces them on the others. */
 function forgeEpochOfReplacedBatch(sweep: SweepCluster, batchSizes: number[]): void {
   const { cluster, victim } = sweep;
@@ -489,21 +491,29 @@ function forgeEpochOfReplacedBatch(sweep: SweepCluster, batchSizes: number[]): v
 
 test('B3: uncommitted batches are dropped although their corrupt epoch matches the batch that replaced them', async () => {
   for (const batchSizes of [[1], [1, 1], [1, 2, 1]]) {
-    await withCluster(2, (sweep) => {
-      forgeEpochOfReplacedBatch(sweep, batchSizes);
-      sweep.victim.start();
-      sweep.until('the damaged broker leads again', () => sweep.isLedByVictim);
-      assert.deepEqual(readAll(sweep).slice(-2), ['committed', 'acknowledged']);
-      assert.ok(sweep.lines.some((line) => line.includes('this broker had only seen epoch')));
-    });
+    await withCluster(
+      2,
+      (sweep) => {
+        forgeEpochOfReplacedBatch(sweep, batchSizes);
+        sweep.victim.start();
+        sweep.until('the damaged broker leads again', () => sweep.isLedByVictim);
+        assert.deepEqual(readAll(sweep).slice(-2), ['committed', 'acknowledged']);
+        assert.ok(sweep.lines.some((line) => line.includes('this broker had only seen epoch')));
+      },
+      leaderAcks,
+    );
   }
 });
 
 test('A30: an uncommitted batch with a corrupt epoch does not win an election', () =>
-  withCluster(2, (sweep) => {
-    forgeEpochOfReplacedBatch(sweep, [5]);
-    crashAll(sweep);
-    startInOrder(sweep, [4, 1, 2, 3]);
-    sweep.until('the damaged broker leads again', () => sweep.isLedByVictim);
-    assert.deepEqual(readAll(sweep).slice(-1), ['acknowledged']);
-  }));
+  withCluster(
+    2,
+    (sweep) => {
+      forgeEpochOfReplacedBatch(sweep, [5]);
+      crashAll(sweep);
+      startInOrder(sweep, [4, 1, 2, 3]);
+      sweep.until('the damaged broker leads again', () => sweep.isLedByVictim);
+      assert.deepEqual(readAll(sweep).slice(-1), ['acknowledged']);
+    },
+    leaderAcks,
+  ));

@@ -9,6 +9,8 @@ const recordBytes = 30_000;
 const recordCount = 100;
 const withinMs = 8_000;
 const settings = {
+  // The producer keeps writing while a full follower holds up the commits.
+  'jackdaw.acks1.mode': 'leader',
   'log.retention.check.interval.ms': '300000',
   'log.segment.delete.delay.ms': '60000',
   'remote.log.storage.system.enable': 'true',

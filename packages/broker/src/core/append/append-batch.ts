@@ -8,13 +8,18 @@ import { ErrorCode, isError, isTransactionalBatch, validateBatches } from '@jack
 import { findLeaderPartition } from '../replica/topic-lookup.ts';
 import { producerStateFull } from '../transactions/producer-admission.ts';
 import { rejected, type AppendRejection, type CheckResult } from './append-check.ts';
-import { acksAll, type AppendRequest, type PartitionBatch } from './append-request.ts';
+import { acksAll, effectiveAcks, type AppendRequest, type PartitionBatch } from './append-request.ts';
 import { needsOnlyValidation, OversizedBatchError } from './oversized-batch.ts';
 import { appendTransactional } from './transactional-batch.ts';
 import { failOnError, writeBatch } from './write-batch.ts';
 
 /** The maximum number of record errors in one response. Batches rejected beyond it carry only an error message. */
 const maxRecordErrorsPerResponse = 10_000;
+/** Kafka ignores the timeout of an acks=1 request, so a producer may send one that is too short for replication. */
+const minAcksOneTimeoutMs = 10_000;
+const acksOneUnderMinIsr =
+  'the partition has fewer in-sync replicas than min.insync.replicas, which also applies to acks=1 unless the topic has ' +
+  'jackdaw.acks1.mode=leader';
 
 /** Fills in `batch.result`. `asyncResults` are the results of the topic's asynchronous checks, which the caller has run. */
 export function appendBatch(request: AppendRequest, batch: PartitionBatch, asyncResults: readonly CheckResult[]): void {
@@ -29,10 +34,15 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
   if (isError(leaderPartition)) return result.fail(leaderPartition);
   const { replica, leader } = leaderPartition;
   if (buggify('broker: produce returns NOT_LEADER_OR_FOLLOWER')) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  const write = { replica, acks: body.acks, origin };
+  const acks = effectiveAcks(request, topic.name);
+  if (acks !== body.acks) request.timeoutMs = Math.max(request.timeoutMs, minAcksOneTimeoutMs);
+  const write = { replica, acks, origin };
   const verdict = broker.admission.decide(write, false);
   broker.admission.onDecided(write, verdict);
-  if (verdict.kind === 'reject') return result.fail(verdict.errorCode, verdict.message);
+  if (verdict.kind === 'reject') {
+    const isUnexpected = acks !== body.acks && verdict.errorCode === ErrorCode.NOT_ENOUGH_REPLICAS;
+    return result.fail(verdict.errorCode, isUnexpected ? acksOneUnderMinIsr : verdict.message);
+  }
 
   const config = broker.topicConfigs.of(topic.name);
   const checks = broker.checks.of(topic.name, config, origin);
@@ -63,7 +73,7 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
     const checked = check.run({ topicName: topic.name, config, records, origin, work, replica, valid, progress: result });
     if (checked.kind === 'rejected') {
       const { requiredOffset } = checked;
-      if (requiredOffset !== undefined && body.acks === acksAll) {
+      if (requiredOffset !== undefined && acks === acksAll) {
         request.waits.push({ leader, requiredOffset, onSettled: failOnError(result) });
       }
       return reject(request, batch, checked);
@@ -71,7 +81,7 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
     if (checked.controlBatch !== undefined) controlBatches.push(checked.controlBatch);
   }
 
-  const checkedBatch = { leaderPartition, controlBatches, valid, result };
+  const checkedBatch = { leaderPartition, acks, controlBatches, valid, result };
   if (isTransactionalBatch(valid.batches, 0)) appendTransactional(request, checkedBatch);
   else writeBatch(request, checkedBatch);
 }

@@ -17,6 +17,11 @@ import type { WriteAdmission } from './write-admission.ts';
 
 export const acksAll = -1;
 
+/** Returns the `acks` that apply to a request's batches for one topic. */
+export function effectiveAcks({ broker, body }: AppendRequest, topicName: string): number {
+  return body.acks === 1 && broker.topicConfigs.of(topicName).acksOneMode === 'all' ? acksAll : body.acks;
+}
+
 /** The parts of the broker that appends need. */
 export interface AppendingBroker extends TransactionalBroker {
   readonly codecs: Codecs;
@@ -39,6 +44,8 @@ export interface AppendRequest {
   readonly work: AppendWork;
   /** The appended batches that the response has to wait for. */
   readonly waits: ReplicationWait[];
+  /** How long the response may wait for them. */
+  timeoutMs: number;
   /** The batches that are waiting for verification by their transaction coordinator. */
   readonly firstBatches: FirstBatch[];
   /** The number of record errors in all rejected batches so far. */

@@ -14,7 +14,7 @@ import { isFailedProduce } from '../replica/traffic-counters.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
 import { appendBatch } from './append-batch.ts';
 import type { AppendOrigin, CheckResult } from './append-check.ts';
-import type { AppendingBroker, AppendRequest, PartitionBatch } from './append-request.ts';
+import { effectiveAcks, type AppendingBroker, type AppendRequest, type PartitionBatch } from './append-request.ts';
 import { PartitionResult, type TopicResult } from './append-result.ts';
 import { AppendWork, LargeBatchError, SlowCompressionError, type AppendQueues } from './append-work.ts';
 import { checkOversizedBatch, OversizedBatchError } from './oversized-batch.ts';
@@ -39,14 +39,24 @@ export class Appender {
   }
 
   /**
-   * Appends one batch to each partition, and with acks=all waits for replication. The caller has authorized the request. Returns
-   * synchronously if there is nothing to wait for.
+   * Appends one batch to each partition, and waits for replication if its `effectiveAcks` ask for that. The caller has authorized
+   * the request. Returns synchronously if there is nothing to wait for.
    */
   append(body: ProduceRequest, version: number, origin: AppendOrigin): TopicResult[] | Promise<TopicResult[]> {
     const broker = this.#broker;
     const connection = origin.kind === 'client' ? origin.connection : null;
     const work = new AppendWork(broker.codecs, this.#queues, connection?.owner ?? '');
-    const request: AppendRequest = { broker, body, version, origin, work, waits: [], firstBatches: [], recordErrorCount: 0 };
+    const request: AppendRequest = {
+      broker,
+      body,
+      version,
+      origin,
+      work,
+      waits: [],
+      timeoutMs: body.timeoutMs,
+      firstBatches: [],
+      recordErrorCount: 0,
+    };
     const usesThreads = connection !== null && isWorthOffloading(body) && broker.validationPool.prepare();
     const isQueued = usesThreads || (connection !== null && this.#queues.isBusy(connection));
     const deferred: PartitionBatch[] = [];
@@ -120,10 +130,11 @@ function tryAppendNow(request: AppendRequest, batch: PartitionBatch): boolean {
   }
 }
 
-function holdOf({ broker, body, origin }: AppendRequest, { topic, result }: PartitionBatch): Promise<void> | null {
+function holdOf(request: AppendRequest, { topic, result }: PartitionBatch): Promise<void> | null {
+  const { broker, origin } = request;
   const replica = broker.replicas.getById(topic.id, result.index);
   if (replica === undefined) return null;
-  const verdict = broker.admission.decide({ replica, acks: body.acks, origin }, true);
+  const verdict = broker.admission.decide({ replica, acks: effectiveAcks(request, topic.name), origin }, true);
   return verdict.kind === 'hold' ? verdict.until : null;
 }
 
@@ -169,7 +180,7 @@ function complete(request: AppendRequest, topics: readonly TopicResult[]): Promi
   return appendFirstBatches(request).then(() => awaitReplication(request) ?? undefined);
 }
 
-function awaitReplication({ broker: { timers }, body: { timeoutMs }, origin, waits }: AppendRequest): Promise<void> | null {
+function awaitReplication({ broker: { timers }, timeoutMs, origin, waits }: AppendRequest): Promise<void> | null {
   if (waits.length === 0) return null;
   const connection = origin.kind === 'client' ? origin.connection : null;
   const wait = (): Promise<void> => whenAllReplicated({ waits, timeoutMs, timers, connection });

@@ -28,7 +28,7 @@ export function appendTransactional(request: AppendRequest, batch: CheckedBatch)
       const message = `the transaction coordinator returned ${errorName(errorCode)}`;
       return result.fail(produceErrorOf(errorCode, version), message);
     }
-    const leaderError = leader.checkAppend(body.acks);
+    const leaderError = leader.checkAppend(batch.acks);
     return leaderError === ErrorCode.NONE ? writeBatch(request, batch, verification) : result.fail(leaderError);
   };
   firstBatches.push({ leaderPartition, producerId, producerEpoch, baseSequence: batchBaseSequence(valid.batches, 0), settle });

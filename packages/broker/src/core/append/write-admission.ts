@@ -19,6 +19,7 @@
  * | it was paused, and no controller has responded  | a pause of 1 s, for up to 3 s                |        | reject |          |
  * | the connection had a batch rejected for either  | within 0.5 s; the connection is then closed  |        | reject |          |
  *
+ * The acks=1 column is for topics with `jackdaw.acks1.mode=leader`. For other topics, such a batch counts as acks=all.
  * The rows for acks=1 alone apply only if the ISR has another replica, which could take over. Before its batches get here, a
  * whole request may wait briefly for a new topic's metadata or log (`api/shared/pending-leadership.ts`).
  *

@@ -12,18 +12,16 @@ import type { ReplicationWait } from './when-replicated.ts';
 /** A batch that has passed validation and the topic's checks. */
 export interface CheckedBatch {
   readonly leaderPartition: LeaderPartition;
+  /** The request's `effectiveAcks` for this topic. */
+  readonly acks: number;
   /** The batches that the checks supplied, which go immediately before the records. */
   readonly controlBatches: readonly Uint8Array[];
   readonly valid: ValidBatches;
   readonly result: PartitionResult;
 }
 
-export function writeBatch(
-  { broker, body, origin, waits }: AppendRequest,
-  batch: CheckedBatch,
-  verification?: Verification,
-): void {
-  const { leaderPartition, controlBatches, valid, result } = batch;
+export function writeBatch({ broker, origin, waits }: AppendRequest, batch: CheckedBatch, verification?: Verification): void {
+  const { leaderPartition, acks, controlBatches, valid, result } = batch;
   const { replica, leader } = leaderPartition;
   const options: AppendOptions = { owner: ownerOf(origin) };
   if (verification !== undefined) options.verification = verification;
@@ -34,16 +32,16 @@ export function writeBatch(
     const traffic = broker.traffic.of(replica.topicName);
     traffic.messagesIn += valid.recordsCount;
     traffic.bytesIn += valid.batches.length;
-    if (body.acks !== acksAll) replica.acksOneEndOffset = appended.lastOffset + 1;
-    if (body.acks !== acksAll && leader.maximalIsr.size > 1) broker.tails.onReceived(replica);
+    if (acks !== acksAll) replica.acksOneEndOffset = appended.lastOffset + 1;
+    if (acks !== acksAll && leader.maximalIsr.size > 1) broker.tails.onReceived(replica);
   }
   result.baseOffset = appended.baseOffset;
   result.lastOffset = appended.lastOffset;
   // For a duplicate, return the original batch's max timestamp, even if the topic uses CreateTime.
   result.logAppendTimeMs = appended.kind === 'duplicate' ? appended.timestamp : valid.logAppendTimeMs;
   result.logStartOffset = replica.remote === null ? appended.logStartOffset : replica.bounds.reportedLogStartOffset;
-  if (body.acks === acksAll) waits.push({ leader, requiredOffset: appended.lastOffset + 1, onSettled: failOnError(result) });
-  else if (body.acks === 1 && leader.maximalIsr.size === 1 && !leader.isUnderMinIsr) waits.push(localWait(leader, result));
+  if (acks === acksAll) waits.push({ leader, requiredOffset: appended.lastOffset + 1, onSettled: failOnError(result) });
+  else if (acks === 1 && leader.maximalIsr.size === 1 && !leader.isUnderMinIsr) waits.push(localWait(leader, result));
 }
 
 /**
