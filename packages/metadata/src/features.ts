@@ -76,7 +76,7 @@ export function supportsAnyNegativeRetention(image: Pick<ImageContents, 'feature
   return jackdawLevel(image) >= recopyLevel;
 }
 
-/** Whether a topic may set `jackdaw.acks1.mode`. A controller of 0.8.0 would reject every later change to that topic's configs. */
+/** Whether a topic may set `jackdaw.acks1.mode`. A controller of 0.8.0 would reject later changes to that topic's configs. */
 export function supportsAcksOneMode(image: Pick<ImageContents, 'features'>): boolean {
   return jackdawLevel(image) >= recopyLevel;
 }

@@ -32,7 +32,7 @@ A time is the longest from a send to the record's first delivery, among the grou
 - **stalled**: some partition delivered none of the records that followed the fault, within ${recoveryTimeoutMs / 1_000} s.
 - **stopped committing**: records arrived, but the group had not committed them by then.
 - **skipped**: records that are in the log and were never delivered.
-- **lost**: records whose send succeeded, but that are not in the log. kafka-go uses \`acks=0\` by default, and several libraries use \`acks=1\`.
+- **lost**: records whose send succeeded, but that are not in the log. Several libraries default to \`acks=1\` or \`acks=0\`.
 - **failed**: sends that returned an error.
 
 A result in bold has one of these, or a pause of more than ${allowanceMs / 1_000} s beyond the library's longest default
