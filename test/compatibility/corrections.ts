@@ -25,4 +25,9 @@ export const corrections: readonly Correction[] = [
     value: /^(\.data\[)?jackdaw\.(console\.max\.sessions|http\.stream\.max\.partitions)(]|$)/,
     reason: 'these limits are fixed',
   },
+  {
+    step: /brokers\/1\/configs$/,
+    value: /^\.data\[admin\.security\.protocol]\.synonyms/,
+    reason: 'the key has no fixed default, because the port follows the client listeners',
+  },
 ];
