@@ -30,6 +30,7 @@ export function parsePropertiesFile(text: string): ParsedFile {
     const problem = encodingProblem(rawLines.join('\n'), line);
     if (problem !== null) return { ok: false, error: problem };
     const name = property.escapedKey.replaceAll(hiddenEscape, '\\u');
+    if (foreignName.test(name)) return { ok: false, error: `line ${line} ${notASetting}` };
     const value = property.escapedValue.replaceAll(hiddenEscape, '\\u');
     const windowsPath = windowsPathIn(value);
     // A path that ends in a backslash has swallowed the next line.
@@ -76,6 +77,10 @@ export function withPlainSpaces(text: string): string {
 }
 
 const pathKey = /\.(?:dirs?|file|location|path)$/;
+
+/** No setting has such a name. It results from appending ASCII lines to a file in UTF-16, and those lines must not be ignored. */
+const foreignName = /^[^\p{ASCII}\s]{2}/u;
+const notASetting = 'is not a setting; if lines were appended to a file in UTF-16, save the file as UTF-8 and add them again';
 
 const brokenEscape = '\\u must be followed by four hexadecimal digits';
 

@@ -136,6 +136,18 @@ test('an invalid byte is harmless in a comment, and elsewhere an error that name
   assert.deepEqual(pairs(parsePropertiesFile('a=\\ufffd\\u0000')), [['a', '\ufffd\0']]);
 });
 
+test('lines in ASCII that were appended to a file in UTF-16 are an error', () => {
+  const utf16 = Buffer.from('\ufeffnode.id=1\r\n', 'utf16le');
+  for (const start of [utf16, Buffer.from(utf16).swap16()])
+    for (const appended of ['authorizer.class.name=StandardAuthorizer\n', '# ACLs\nauthorizer.class.name=StandardAuthorizer\n']) {
+      for (const padding of ['', '\n']) {
+        const parsed = parseConfigFile('c.properties', decodeText(Buffer.concat([start, Buffer.from(appended + padding)])));
+        assert.ok(!parsed.ok);
+        assert.match(parsed.error, /^line 2 .*save the file as UTF-8/);
+      }
+    }
+});
+
 test('YAML that is not a plain map of keys is rejected', () => {
   for (const text of ['- a', 'a: &x 1\nb: *x', 'a: [{b: 1}]', 'a: 1\na: 2', '? [x]\n: 1', 'a: [', 'x']) {
     assert.equal(parseYamlFile(text).ok, false, text);
