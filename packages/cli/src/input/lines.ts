@@ -53,12 +53,22 @@ export async function* withoutByteOrderMark(chunks: Chunks): Chunks {
       start = Buffer.concat([start, chunk]);
       if (start.length < 3 && !start.includes(lineFeed)) continue;
       const encoding = getBOMEncoding(start);
-      if (encoding !== null && encoding !== 'utf-8') decoder = new TextDecoder(encoding);
+      if (encoding !== null && encoding !== 'utf-8') decoder = new TextDecoder(encoding, { fatal: true });
       [chunk, start] = [start.subarray(encoding === 'utf-8' ? 3 : 0), null];
     }
-    yield decoder === null ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
+    yield decoder === null ? chunk : toUtf8(decoder, chunk);
   }
-  yield start === null ? Buffer.from(decoder?.decode() ?? '') : Buffer.from(getBOMEncoding(start) === null ? start : []);
+  if (decoder !== null) yield toUtf8(decoder, undefined);
+  if (start !== null && getBOMEncoding(start) === null) yield start;
+}
+
+/** `chunk` is undefined at the end of the input. */
+function toUtf8(decoder: TextDecoder, chunk: Buffer | undefined): Buffer {
+  try {
+    return Buffer.from(decoder.decode(chunk, { stream: chunk !== undefined }));
+  } catch {
+    throw new UsageError('the input starts as UTF-16, but is cut off or continues in another encoding', 'save it as UTF-8');
+  }
 }
 
 /** Replaces \r\n and a lone \r with \n, so that lines end where Java's `BufferedReader` ends them. Other bytes are unchanged. */

@@ -52,6 +52,7 @@ test('for parsed lines, a byte-order mark is dropped, UTF-16 is converted to UTF
   for (const line of ['a', 'caf\xe9\xff\0'])
     assert.deepEqual(await linesOf(Buffer.from(line, 'latin1'), withoutByteOrderMark), [line]);
   assert.deepEqual(await linesOf(utf16.subarray(0, 2), withoutByteOrderMark), []);
+  await assert.rejects(linesOf(utf16.subarray(0, -1), withoutByteOrderMark), /starts as UTF-16, but is cut off/);
 });
 
 test('a typed line is yielded immediately, and aborting ends the iteration', async () => {
