@@ -16,7 +16,7 @@ const nodes = cluster.nodeIds.map((id) => cluster.start(cluster.settings(id), re
 const expectHealthy = () =>
   retryUntil('the cluster is healthy', () => cluster.run('cluster health --exit-code'), { timeoutMs: 90_000 });
 await expectHealthy();
-await assert.rejects(cluster.checkConfig(3), /below jackdaw\.version 7.*cluster features upgrade/s);
+await assert.rejects(cluster.checkConfig(3), /below jackdaw\.version 7.*cluster features upgrade -b \S+:\d+/s);
 
 await nodes[2]?.stop('SIGTERM');
 const upgraded = cluster.start(cluster.settings(3));

@@ -3,6 +3,7 @@
  * the broker's running cluster whether this release can join it.
  */
 import type { BrokerConfig, UpgradeCheck } from '@jackdaw/broker';
+import { formatAddress } from '@jackdaw/client';
 import { minJackdawLevel } from '@jackdaw/metadata';
 import { fromBroker } from '../../broker-package.ts';
 import { defineCommand, type Command } from '../../command.ts';
@@ -39,7 +40,7 @@ export const command: Command = defineCommand({
     const https = describeInheritedTls(loaded.config);
     const subject = brokers === undefined ? `broker ${nodeId}` : `${brokers.length} broker(s)`;
     const upgrade = await (await fromBroker('checkUpgrade'))(plan?.brokers[0]?.config ?? loaded.config);
-    expectNoUpgradeStep(upgrade);
+    expectNoUpgradeStep(upgrade, loaded.config);
     const cluster = upgrade.kind === 'unknown' ? `not checked, because ${upgrade.reason}` : 'this release can join it';
     await context.out.sheet({
       data: { ok: true, nodeId, clusterId, logDirs, warnings, https, cluster, ...(brokers !== undefined && { brokers }) },
@@ -60,13 +61,15 @@ export const command: Command = defineCommand({
   },
 });
 
-function expectNoUpgradeStep(upgrade: UpgradeCheck): void {
+function expectNoUpgradeStep(upgrade: UpgradeCheck, { listeners }: BrokerConfig): void {
   if (upgrade.kind === 'needsBrokerLogin')
     throw new CommandError('CONFIG', upgrade.error.message, { exitCode: exitCodes.usage, hint: upgrade.error.remedy });
   if (upgrade.kind === 'needsRaise') {
     const problem = `the configuration is valid, but the running cluster is below jackdaw.version ${minJackdawLevel}`;
+    const broker = listeners.find(({ advertised }) => advertised !== null)?.advertised ?? null;
+    const command = `jackdaw cluster features upgrade -b ${broker === null ? 'BROKER' : formatAddress(broker)}`;
     throw new CommandError('EARLIER_RELEASE', problem, {
-      hint: 'run `jackdaw cluster features upgrade` before you replace a broker. It needs no restart',
+      hint: `run \`${command}\` before you replace a broker. It needs no restart, but rules out a rollback to a release before 0.8.0`,
     });
   }
   if (upgrade.kind !== 'needsFullStop') return;
