@@ -14,7 +14,7 @@ const benefits: ReadonlyMap<string, ReadonlyMap<number, string>> = new Map([
     'jackdaw.version',
     new Map([
       [7, 'allow a rolling upgrade from 0.8.0'],
-      [8, 'keep deleted keys deleted when a broker returns after a long absence'],
+      [8, 'make min.insync.replicas 2 by default, and keep deleted keys deleted when a broker returns after a long absence'],
     ]),
   ],
   ['kraft.version', new Map([[1, 'allow a lost voter to be replaced at runtime']])],

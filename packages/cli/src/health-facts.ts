@@ -15,8 +15,9 @@ import {
   type NodeReport,
   type PartitionProblems,
 } from '@jackdaw/client';
+import type { MinIsrSetting } from '@jackdaw/protocol';
 import { surveyCluster, type ClusterSurvey } from './cluster-survey.ts';
-import { minIsrByTopic } from './commands/topic/list.ts';
+import { minIsrByTopic } from './min-isr.ts';
 import { readMovingTopics } from './moves/moving-topics.ts';
 
 export interface AssessedCluster {
@@ -33,11 +34,12 @@ export interface AssessedCluster {
 
 export interface AssessedPartition {
   readonly name: string;
+  readonly topic: string;
   readonly replicas: readonly number[];
   /** The replicas that remain when the partition's reassignment is complete. */
   readonly targetReplicas: readonly number[];
   /** 1 if the user may not read the topic's configs. */
-  readonly minInsyncReplicas: number;
+  readonly minInsyncReplicas: MinIsrSetting;
   /** Each count is 0 or 1. */
   readonly problems: PartitionProblems;
 }
@@ -90,7 +92,7 @@ async function readPartitions({ cluster, hasController }: ClusterSurvey): Promis
         countPartition(counts, { leader, replicas, isr, addingReplicas }, minInsyncReplicas);
       }
       const targetReplicas = replicas.filter((id) => !removing.includes(id));
-      return { name: `${topic.name}-${partition}`, replicas, targetReplicas, minInsyncReplicas, problems };
+      return { name: `${topic.name}-${partition}`, topic: topic.name, replicas, targetReplicas, minInsyncReplicas, problems };
     }),
   );
   return { partitions, totals, hasHiddenConfigs: minima.size < topics.length };

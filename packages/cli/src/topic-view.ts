@@ -13,6 +13,7 @@ import {
   type PartitionMetadata,
   type TopicMetadata,
 } from '@jackdaw/client';
+import { describedMinIsr, minIsrIn } from './min-isr.ts';
 import { addingReplicasOf, missingReplicas, replicationFactor } from './moves/adding-replicas.ts';
 import { whileMoving } from './moves/moving-topics.ts';
 
@@ -67,7 +68,7 @@ export async function readTopicViews(
   const reassignments = new Map(ongoing.map((one) => [partitionKey(one.topic, one.partition), one]));
   const views = topics.map((topic, i): TopicView => {
     const configs = described[i]?.entries ?? [];
-    const minIsr = Number(configs.find(({ name }) => name === 'min.insync.replicas')?.value ?? 1);
+    const minIsr = minIsrIn(configs);
     return {
       topic,
       configs,
@@ -75,7 +76,7 @@ export async function readTopicViews(
       partitions: topic.partitions.map((partition) => ({
         ...partition,
         missing: missingReplicas(topic.name, partition, arriving),
-        minIsr,
+        minIsr: describedMinIsr(minIsr, partition.isr.length + missingReplicas(topic.name, partition, arriving).length),
         reassignment: reassignments.get(partitionKey(topic.name, partition.partition)),
       })),
       replicationFactor: replicationFactor(topic, arriving),

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { apis, Cluster, Producer, type HealthFinding } from '@jackdaw/client';
 import { brokerCommand, makeDirectory, retryUntil, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { minIsrByTopic } from '../src/commands/topic/list.ts';
+import { minIsrByTopic } from '../src/min-isr.ts';
 import { jackdaw } from './jackdaw-process.ts';
 
 interface Fault {

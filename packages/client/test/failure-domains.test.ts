@@ -47,7 +47,8 @@ const cases: readonly (readonly [title: string, Layout, expected: string])[] = [
   ['two of five voters may share a machine', { brokers: 'a b c a b', voters: [1, 2, 3, 4, 5] }, ''],
   ['two replicas may share a machine if one in sync is enough', { brokers: 'a b c a', replicas: [1, 4, 2], minIsr: 1 }, ''],
   ['all replicas on one machine are reported', { brokers: 'a b c a', replicas: [1, 4], minIsr: 1 }, 'machine a: writes'],
-  ['an unreplicated partition is not reported', { brokers: 'a b c', replicas: [1] }, ''],
+  ['an unreplicated partition is reported only as a risk of its disk', { brokers: 'a b c', replicas: [1] }, 'disk 1: records'],
+  ['the risk of a disk can be accepted', { brokers: 'a b c', replicas: [1], accepted: ['disk'] }, ''],
   [
     'a partition that needs all replicas is reported once',
     { brokers: 'a/x b/y c/z d/x', replicas: [1, 2] },

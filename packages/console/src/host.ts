@@ -14,6 +14,7 @@ import {
 import type { Placement, PlacementBroker } from '@jackdaw/client/drain';
 import type { LoginSecrets, PendingLogin } from '@jackdaw/client/openid';
 import type { BrokerState, ClusterState, Exchange, LargeBatches, PartitionState, RequestScope, TopicState } from '@jackdaw/http';
+import type { MinIsrSetting } from '@jackdaw/protocol';
 import type { Codecs } from '@jackdaw/protocol';
 import type { RestorePoints, SignOnError } from './contract.ts';
 import type { BrokerChart, BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
@@ -125,7 +126,7 @@ export interface IdentityProvider {
 export type MayDo = (operation: number, resourceType: number, resourceName: string) => boolean;
 
 export interface TopicSettings {
-  readonly minInsyncReplicas: number;
+  readonly minInsyncReplicas: MinIsrSetting;
   /** −1 means unlimited. */
   readonly retentionMs: number;
   readonly retentionBytes: number;

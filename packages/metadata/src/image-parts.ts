@@ -15,6 +15,8 @@ export interface TopicImage {
   readonly name: string;
   /** Keys are 0, 1, 2, … without gaps. */
   readonly partitions: ReadonlyMap<number, PartitionRegistration>;
+  /** Set if no one chose the replication factor. The balancer then adds replicas when the cluster grows. */
+  readonly growsWithCluster?: true;
 }
 
 export interface BrokerRegistration extends BrokerLocation {

@@ -28,8 +28,9 @@ export function* recordsOf(image: ImageContents): Generator<MetadataRecord, void
   }
   if (image.tierFolder !== null) yield { type: 'config', ...clusterWide, name: tierFolderConfig, value: image.tierFolder };
   for (const broker of image.brokers.values()) yield* recordsOfBroker(broker);
-  for (const { id, name, partitions } of image.topicsById.values()) {
+  for (const { id, name, partitions, growsWithCluster } of image.topicsById.values()) {
     yield { type: 'topic', name, topicId: id };
+    if (growsWithCluster) yield { type: 'topicGrowth', topicId: id, growsWithCluster };
     for (const [partitionId, registration] of partitions) yield registrationToRecord(id, partitionId, registration);
   }
   for (const { resourceType, resourceName, overrides } of image.configs.values()) {

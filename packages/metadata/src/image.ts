@@ -172,6 +172,8 @@ export class MetadataImage {
         return this.#replayUnregisterBroker(record, delta);
       case 'topic':
         return this.#replayTopic(record, delta);
+      case 'topicGrowth':
+        return this.#replayTopicGrowth(record);
       case 'partition':
         return this.#replayPartition(record, delta);
       case 'config':
@@ -264,6 +266,11 @@ export class MetadataImage {
     this.#topicIdsByName.set(record.name, record.topicId);
     if (hasCollisionChars(record.name)) this.#collidingNames.set(unifyCollisionChars(record.name), record.name);
     delta?.recordTopicCreated(record.topicId, record.name);
+  }
+
+  #replayTopicGrowth({ topicId, growsWithCluster }: RecordOf<'topicGrowth'>): void {
+    const { id, name, partitions } = expectDefined(this.#topicsById.get(topicId), `growth of the unknown topic ${topicId}`);
+    this.#topicsById.set(id, { id, name, partitions, ...(growsWithCluster && { growsWithCluster }) });
   }
 
   #replayPartition(record: PartitionRecord, delta: MetadataDelta | undefined): void {

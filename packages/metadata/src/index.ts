@@ -4,15 +4,17 @@ export * from './access/exports.ts';
 export type { BrokerBalanceRole, Layout, LayoutBroker, LayoutPartition, LayoutTopic, PlannedMove } from './balance/layout.ts';
 export {
   brokerBalanceRole,
+  grownReplicationFactor,
   layoutPartition,
   repairsAutomatically,
   replicaFactorKeys,
+  targetReplicaCountOf,
   type BalanceGoals,
 } from './balance/layout-rules.ts';
 export { planInSteps, planMoves } from './balance/plan-moves.ts';
 export { finish as finishSteps, type Steps } from './steps.ts';
 export { balanceSettings } from './controller/balance-settings.ts';
-export { hasOpenDirectory } from './controller/new-partitions.ts';
+export { hasOpenDirectory, unsetReplicationFactor } from './controller/new-partitions.ts';
 export * from './config/exports.ts';
 export {
   ActiveController,

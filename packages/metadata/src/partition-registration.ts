@@ -7,6 +7,7 @@
  */
 
 import { assert, type LeaderEpoch, type NodeId } from '@jackdaw/base';
+import { minIsrFor, type MinIsrSetting } from '@jackdaw/protocol';
 import {
   leaderRecovered,
   leaderRecovering,
@@ -128,15 +129,15 @@ export function isReassigning(registration: PartitionRegistration): boolean {
 }
 
 /**
- * Returns `min.insync.replicas`, capped at the partition's replica count. Replicas being added by a reassignment do not count,
- * or writes would fail until they caught up (A24). The leader uses the same value (`PartitionLeader.effectiveMinIsr`) and
+ * Returns the partition's minimum ISR size, which depends on its replica count. Replicas being added by a reassignment do not
+ * count, or writes would fail until they caught up (A24). The leader uses the same value (`PartitionLeader.effectiveMinIsr`) and
  * commits nothing below it, so ELR members have every committed record.
  */
 export function effectiveMinIsr(
-  configured: number,
+  setting: MinIsrSetting,
   { replicas, addingReplicas }: Pick<PartitionRegistration, 'replicas' | 'addingReplicas'>,
 ): number {
-  return Math.max(1, Math.min(configured, replicas.length - addingReplicas.length));
+  return minIsrFor(setting, replicas.length - addingReplicas.length);
 }
 
 /** The reserved log directory ids (Kafka's `DirectoryId`). */

@@ -32,6 +32,7 @@ import {
   sidelineRecord,
   tierRecord,
   tierStoreRecord,
+  topicGrowthRecord,
   topicRecord,
   unfenceBrokerRecord,
   unregisterBrokerRecord,
@@ -92,6 +93,7 @@ export const recordTables = {
   tierStore: tierStoreRecord,
   backup: backupRecord,
   sideline: sidelineRecord,
+  topicGrowth: topicGrowthRecord,
 } as const;
 
 export type RecordType = keyof typeof recordTables;

@@ -91,6 +91,7 @@ export function contentsOf(image: MetadataImage): unknown {
 export interface TestControllerOptions {
   readonly seed?: number;
   readonly staticConfig?: ReadonlyMap<string, string>;
+  readonly initialFeatures?: ReadonlyMap<string, number>;
   readonly maxEntryBytes?: number;
   readonly ignoresCase?: boolean;
   readonly memoryLimitBytes?: number;
@@ -262,6 +263,7 @@ export class TestController {
       controllerId: 100,
       settings: {
         staticConfig,
+        initialFeatures: this.#options.initialFeatures ?? new Map(),
         ignoresCase,
         memoryLimitBytes,
         credentials: {

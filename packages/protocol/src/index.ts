@@ -56,7 +56,7 @@ export { isUuid, metadataTopicUuid, uuidBytes, uuidFromBytes, uuidOf, uuidToByte
 export * from './messages/exports.ts';
 export * from './records/exports.ts';
 export { toErrorCode } from './error-codes.ts';
-export { auditTopic, defaultDeadLetterTopic, internalTopics, isInternalTopic } from './internal-topics.ts';
+export { auditTopic, defaultDeadLetterTopic, internalTopics, isInternalTopic, schemasTopic } from './internal-topics.ts';
 export {
   deadLetterTopicKey,
   promotedFromKey,
@@ -69,4 +69,5 @@ export {
   type QueueNames,
 } from './queues.ts';
 export { jobHeaders, jobPolicyOf, maxJobAttempts, maxJobTimeoutMs, releaseSettingsOf, type JobPolicy } from './job-policy.ts';
+export { fullReplicationFactor, growsWithClusterKey, minIsrFor, minIsrKey, type MinIsrSetting } from './replica-defaults.ts';
 export { auditOutcomes, type AuditChange, type AuditEvent, type AuditOutcome } from './audit-event.ts';

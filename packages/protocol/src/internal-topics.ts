@@ -15,6 +15,9 @@ export const auditTopic = '__jackdaw_audit';
 /** Receives the dead letters of share groups that have not named a topic. `isInternalTopic` does not include it either. */
 export const defaultDeadLetterTopic = '__jackdaw_dead_letters';
 
+/** The schema registry's topic. As with Confluent's registry, it is an ordinary topic to Kafka clients. */
+export const schemasTopic = '_schemas';
+
 const internalTopicNames: ReadonlySet<string> = new Set([
   internalTopics.consumerOffsets,
   internalTopics.transactionState,

@@ -26,7 +26,7 @@ export type Duration = number | string;
 export interface CreateOptions {
   /** Default: the brokers' `num.partitions`. */
   readonly partitions?: number | undefined;
-  /** Default 3, or all brokers if there are fewer. */
+  /** Default: the brokers' `default.replication.factor` if it is set, and otherwise 3 or all brokers if there are fewer. */
   readonly replicationFactor?: number | undefined;
   /** Deliveries of a job before it becomes a dead letter. Default 5. */
   readonly attempts?: number | undefined;

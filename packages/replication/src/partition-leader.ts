@@ -9,7 +9,7 @@
  */
 import { assert, buggify, sometimes } from '@jackdaw/base';
 import type { LeaderEpoch, NodeId, Offset } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, minIsrFor } from '@jackdaw/protocol';
 import { AppendWaiters, type AppendWaiter } from './append-waiters.ts';
 import { FollowerProgress, type FollowerPosition } from './follower-progress.ts';
 import { IsrState } from './isr-state.ts';
@@ -173,11 +173,11 @@ export class PartitionLeader {
   }
 
   /**
-   * `min.insync.replicas`, capped at the replication factor as in Kafka. Replicas being added by a reassignment do not count,
+   * The minimum ISR size, which depends on the replication factor. Replicas being added by a reassignment do not count,
    * because a partition growing from one replica to three would otherwise reject writes until they caught up (A24).
    */
   get effectiveMinIsr(): number {
-    return Math.max(1, Math.min(this.#config.minInsyncReplicas(), this.settledReplicas));
+    return minIsrFor(this.#config.minInsyncReplicas(), this.settledReplicas);
   }
 
   /** The number of replicas, excluding those that a reassignment is adding. */

@@ -2,6 +2,7 @@
  * The committed partition metadata that a replica acts on.
  */
 import type { LeaderEpoch, NodeId } from '@jackdaw/base';
+import type { MinIsrSetting } from '@jackdaw/protocol';
 
 export interface PartitionState {
   /** −1 when the partition has no leader. */
@@ -30,7 +31,7 @@ export interface BrokerState {
 
 export interface ReplicationConfig {
   /** Returns the topic's current `min.insync.replicas`. */
-  minInsyncReplicas(): number;
+  minInsyncReplicas(): MinIsrSetting;
   /** Returns the current `replica.lag.time.max.ms`. */
   replicaLagTimeMaxMs(): number;
   /** Returns a broker's state from the latest metadata image, or undefined if it is not registered. */

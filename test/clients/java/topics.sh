@@ -8,7 +8,6 @@ expect "topics --describe" 'PartitionCount: 3' 'ReplicationFactor: 3' 'retention
   topics --describe --topic orders
 expect "topics --describe --under-replicated-partitions" '!Topic: orders' -- \
   topics --describe --under-replicated-partitions --topic orders
-# Like Kafka, this lists every topic, because of the cluster-wide min.insync.replicas.
 expect "topics --describe --topics-with-overrides" 'Topic: orders.*retention.ms=3600000' -- \
   topics --describe --topics-with-overrides
 expect "topics --alter --partitions" '!Error' -- topics --alter --topic orders --partitions 4

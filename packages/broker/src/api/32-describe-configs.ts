@@ -12,12 +12,14 @@ import {
   configSources,
   describeConfigs,
   describedOverrides,
+  growthEntry,
   invalidTopicName,
+  unsetReplicationFactor,
   type ApiError,
   type ConfigEntry,
 } from '@jackdaw/metadata';
 import type { DescribedResource } from '@jackdaw/metadata';
-import { apis, ErrorCode, promotedFromKey } from '@jackdaw/protocol';
+import { apis, ErrorCode, growsWithClusterKey, promotedFromKey } from '@jackdaw/protocol';
 import type { DescribeConfigsRequest, DescribeConfigsResponseDraft } from '@jackdaw/protocol';
 import { to } from '../core/security/access-guard.ts';
 import type { ElementRule } from './dispatch/access-rules.ts';
@@ -101,14 +103,15 @@ function describeAll(
   request: DescribeConfigsRequest,
   owner: string,
 ): Promise<Result[]> {
-  const commonByType = new Map<number, readonly ConfigEntry[]>();
+  const commonEntries = new Map<string, readonly ConfigEntry[]>();
   return mapInSlices({ work: 'DescribeConfigs', loop: broker, owner }, requested, (resource) => {
     const { resourceType: type, resourceName: name, configurationKeys } = resource;
     const described = type === configResourceTypes.brokerLogger ? null : describedResource(broker, type, name);
     const isPlain = described !== null && 'overrides' in described && described.overrides.size === 0;
     if (!isPlain || (configurationKeys ?? []).length > 0) return describe(resource, entriesOf(broker, resource, request));
-    const found = commonByType.get(type) ?? entriesOf(broker, resource, request);
-    if (!('errorCode' in found)) commonByType.set(type, found);
+    const key = `${type}/${replicaCountOf(broker, resource)}`;
+    const found = commonEntries.get(key) ?? entriesOf(broker, resource, request);
+    if (!('errorCode' in found)) commonEntries.set(key, found);
     return describe(resource, found);
   });
 }
@@ -131,8 +134,27 @@ function entriesOf(
   const described = describedResource(broker, resourceType, resourceName);
   if ('errorCode' in described) return described;
   const view = broker.config.view;
-  const entries = describeConfigs(described, { view, names: configurationKeys, includeSynonyms, includeDocumentation });
+  const replicaCount = replicaCountOf(broker, { resourceType, resourceName });
+  const entries = describeConfigs(described, {
+    view,
+    names: configurationKeys,
+    includeSynonyms,
+    includeDocumentation,
+    replicaCount,
+  });
+  if (described.type === 'topic' && configurationKeys?.includes(growsWithClusterKey) === true)
+    entries.push(growthEntry(broker.image().topicByName(resourceName)?.growsWithCluster === true));
   return entries.map((entry) => withAppliedValue(broker, described.type, entry));
+}
+
+/** The partitions of a growing topic differ. The largest count gives the highest minimum ISR size that is in force. */
+function replicaCountOf(broker: BrokerServices, { resourceType, resourceName }: Omit<Resource, 'configurationKeys'>): number {
+  const topic = resourceType === configResourceTypes.topic ? broker.image().topicByName(resourceName) : null;
+  if (topic === null) return unsetReplicationFactor(broker.image(), broker.config.view);
+  let count = 1;
+  for (const { replicas, addingReplicas } of topic.partitions.values())
+    count = Math.max(count, replicas.length - addingReplicas.length);
+  return count;
 }
 
 function describedResource(broker: BrokerServices, resourceType: number, name: string): DescribedResource | ApiError {

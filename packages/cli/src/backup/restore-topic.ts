@@ -6,7 +6,7 @@
  */
 import { expectDefined, maxOf } from '@jackdaw/base';
 import type { MissingRecords, OpenPoint, PartitionBackup } from '@jackdaw/broker';
-import { alterConfigs, createTopics, Producer, type Cluster, type ConfigChange } from '@jackdaw/client';
+import { alterConfigs, createTopics, describeCluster, Producer, type Cluster, type ConfigChange } from '@jackdaw/client';
 import { configResourceTypes, isInternalTopic, queueOfTopic, restoreIncompleteKey, type TopicImage } from '@jackdaw/metadata';
 import { batchCodec, codecNames, decodeRecords, promotedFromKey, queueRevisionKey, queueRoleKey } from '@jackdaw/protocol';
 import { fromBroker, loadCodecs } from '../broker-package.ts';
@@ -75,10 +75,12 @@ export function restoreTopic(topicName: string, args: TopicRestoreArgs, context:
     const cluster = await context.connect({ withCodecs: true });
     await cluster.fetchMetadata([]);
     const replicas = maxOf([...topic.partitions.values()].map((one) => one.replicas.length - one.addingReplicas.length));
-    const shape = { name, partitions: topic.partitions.size, replicationFactor: Math.min(replicas, cluster.brokers.size) };
-    await create(cluster, { ...shape, configs: configs.after }, { validateOnly: true });
-    if (shape.replicationFactor < replicas)
-      out.warn(`the copy gets ${shape.replicationFactor} replica(s) instead of ${replicas}`);
+    // A broker that is down counts, so that a restart does not cost the copy a replica.
+    const { brokers } = await describeCluster(cluster);
+    const replicationFactor = topic.growsWithCluster ? -1 : Math.min(replicas, brokers.length);
+    const shape = { name, partitions: topic.partitions.size, replicationFactor };
+    const copies = await create(cluster, { ...shape, configs: configs.after }, { validateOnly: true });
+    if (copies < replicas) out.warn(`the copy gets ${copies} replica(s) instead of ${replicas}`);
     if (configs.dropped.length > 0) out.warn(`the copy does not get these configs: ${configs.dropped.join(', ')}`);
     const queue = queueOfTopic(point.image, topicName);
     if (queue !== null && name === topicName) out.warn(queueWarning(topicName, queue));
@@ -133,13 +135,14 @@ function topicOf({ image, header }: OpenPoint, name: string): TopicImage {
   throw new CommandError('NOT_IN_BACKUP', `topic ${name} was itself being restored at ${when}`, { hint });
 }
 
+/** Returns the topic's replication factor. */
 async function create(
   cluster: Cluster,
   topic: Parameters<typeof createTopics>[1][number],
   options: { validateOnly: boolean },
-): Promise<void> {
-  const [created] = await createTopics(cluster, [topic], options);
-  if (created?.error === undefined) return;
+): Promise<number> {
+  const created = expectDefined((await createTopics(cluster, [topic], options))[0], 'every topic has a result');
+  if (created.error === undefined) return created.replicationFactor;
   const { codeName, message } = created.error;
   const hints = new Map([
     ['TOPIC_ALREADY_EXISTS', 'choose another name with --as, or delete the topic first'],

@@ -20,6 +20,7 @@ import {
 } from '@jackdaw/client';
 import { balanceKeys, type Placement, type PlacementBroker } from '@jackdaw/client/drain';
 import { balanceModes, replicaFactorKeys, type BalanceGoals } from '@jackdaw/metadata';
+import { fullReplicationFactor, growsWithClusterKey } from '@jackdaw/protocol';
 import { CommandError } from '../failure.ts';
 import { readMovingTopics } from '../moves/moving-topics.ts';
 import type { StorageReports } from '../moves/progress.ts';
@@ -61,10 +62,14 @@ export async function readBalance(
   });
   // Prefer the controller's configs, because the settings may also come from its config file.
   const asked = up.includes(controllerId) ? controllerId : up.find((id) => !silent.has(id));
+  const config = await readBalanceConfig(cluster, asked ?? controllerId);
+  const topics = all.filter(({ errorCode }) => errorCode === 0);
+  const growing = await findGrowingTopics(cluster, topics, brokers.length);
   return {
-    ...(await readBalanceConfig(cluster, asked ?? controllerId)),
+    ...config,
+    replicaFactors: new Map([...growing.map((name) => [name, fullReplicationFactor] as const), ...config.replicaFactors]),
     brokers: described,
-    topics: all.filter(({ errorCode }) => errorCode === 0),
+    topics,
     ongoing,
     sizes,
     storageReports: { storage, silent },
@@ -95,6 +100,16 @@ async function readBalanceConfig(
     drain: idsIn(balanceKeys.drain),
     replicaFactors: new Map([...replicaFactorKeys].map(([topic, key]) => [topic, Number(valueOf(key))])),
   };
+}
+
+/** Returns the topics that grow with the cluster, of those that could have more replicas now. */
+async function findGrowingTopics(cluster: Cluster, topics: readonly TopicMetadata[], brokerCount: number): Promise<string[]> {
+  const possible = Math.min(fullReplicationFactor, brokerCount);
+  const resources = topics
+    .filter(({ partitions }) => partitions.some(({ replicas }) => replicas.length < possible))
+    .map(({ name }) => ({ type: 'topic' as const, name }));
+  const described = await describeConfigs(cluster.probing(), resources, { keys: [growsWithClusterKey], mayBeDeleted: true });
+  return described.filter(({ entries }) => entries[0]?.value === 'true').map(({ name }) => name);
 }
 
 /** Parses the value of the fill list or the drain list. */

@@ -2,6 +2,7 @@
 import type { DescribedBroker } from '@jackdaw/client';
 import { planDrainInSteps, type DrainPlan as SharedPlan, type StuckReplica } from '@jackdaw/client/drain';
 import { finishSteps, type PlannedMove } from '@jackdaw/metadata';
+import type { MinIsrSetting } from '@jackdaw/protocol';
 import { shellQuote } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
 import { formatBytes } from '../input/quantities.ts';
@@ -15,7 +16,7 @@ export interface DrainPlan extends Pick<SharedPlan, 'lostRacks' | 'onFewerMachin
 
 export interface DrainOptions {
   /** `min.insync.replicas` by topic. */
-  readonly minIsr: ReadonlyMap<string, number>;
+  readonly minIsr: ReadonlyMap<string, MinIsrSetting>;
   /** The hint text that explains how to add a broker to this kind of cluster. */
   readonly toAdd?: string;
 }
@@ -60,5 +61,5 @@ function remedyFor(stuck: StuckReplica, options: DrainOptions): string {
   const add = `${restart}${options.toAdd ?? 'add a broker with `jackdaw server start --join HOST:PORT`'}`;
   const fewer = `lower its replication factor with \`jackdaw partition move ${topic} --to ${eligible.join(',')}\``;
   const lower = `, after lowering min.insync.replicas, which is ${minIsr}`;
-  return eligible.length === 0 ? add : `${add}, or ${fewer}${eligible.length < minIsr ? lower : ''}`;
+  return eligible.length === 0 ? add : `${add}, or ${fewer}${minIsr !== 'unset' && eligible.length < minIsr ? lower : ''}`;
 }

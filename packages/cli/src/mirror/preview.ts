@@ -4,6 +4,7 @@
  */
 import { errorMessageOf } from '@jackdaw/base';
 import {
+  describeCluster,
   describeConfigs,
   describeLogDirs,
   fetchBatches,
@@ -76,6 +77,7 @@ export async function preview(source: Cluster, target: Cluster, options: Preview
   }
   const { byTopic, problems } = await previewGroups(source, options);
   const defaultReplicas = await defaultReplicationFactor(target);
+  const brokerCount = (await describeCluster(target)).brokers.length;
   const topics: PreviewedTopic[] = [];
   for (const topic of await selectedTopics(source, options.topics, replicas)) {
     const { name, partitions } = topic;
@@ -89,7 +91,7 @@ export async function preview(source: Cluster, target: Cluster, options: Preview
       obstacle: here.has(nameHere) ? 'this cluster already has a topic with this name' : obstacle,
       skippedConfigs,
       sizeBytes: Number.isNaN(sizeBytes) || partitions.length === 0 ? null : sizeBytes,
-      replicationFactor: Math.min(Math.max(defaultReplicas, partitions[0]?.replicas.length ?? 1), target.brokers.size),
+      replicationFactor: Math.min(Math.max(defaultReplicas, partitions[0]?.replicas.length ?? 1), brokerCount),
       groups: (byTopic.get(name) ?? []).toSorted(),
     });
   }

@@ -12,7 +12,7 @@ import {
   type PartitionOutcome,
   type TopicPartition,
 } from '@jackdaw/client';
-import { minIsrByTopic } from '../commands/topic/list.ts';
+import { minIsrByTopic } from '../min-isr.ts';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes, type ExitCode } from '../failure.ts';
 import { printDone, exitCodeOfOutcomes } from '../outcomes.ts';

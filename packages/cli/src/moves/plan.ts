@@ -5,6 +5,7 @@
  * leave the partition unwritable, with an error that gives the value, the limit and a remedy.
  */
 import type { DescribedBroker, OngoingReassignment, TopicMetadata, TopicPartition } from '@jackdaw/client';
+import type { MinIsrSetting } from '@jackdaw/protocol';
 import { shellQuote } from '../invocation.ts';
 import { CommandError, UsageError } from '../failure.ts';
 
@@ -20,7 +21,7 @@ export interface ClusterState {
   readonly brokers: readonly DescribedBroker[];
   readonly ongoing: readonly OngoingReassignment[];
   /** `min.insync.replicas` by topic. */
-  readonly minIsr: ReadonlyMap<string, number>;
+  readonly minIsr: ReadonlyMap<string, MinIsrSetting>;
 }
 
 /** A parsed partition argument, such as "orders", "orders:0" or "orders:0,2". */
@@ -152,7 +153,8 @@ function expectLiveBrokers(moves: readonly Move[], { brokers }: ClusterState): v
   }
 }
 
-function expectEnoughReplicas({ topic, partition, from, to }: Move, minIsr: number): void {
+function expectEnoughReplicas({ topic, partition, from, to }: Move, minIsr: MinIsrSetting): void {
+  if (minIsr === 'unset') return;
   // A partition that is already below min.insync.replicas may move as long as it loses no replicas.
   if (to.length >= Math.min(minIsr, from.length)) return;
   const message = `${topic}-${partition} would have ${to.length} replica(s), but min.insync.replicas is ${minIsr}`;

@@ -3,6 +3,7 @@ import {
   brokerBalanceRole,
   layoutPartition,
   repairsAutomatically,
+  targetReplicaCountOf,
   unknownMachine,
   type BalanceGoals,
   type Layout,
@@ -39,7 +40,7 @@ export interface Placement extends BalanceGoals {
   readonly ongoing: readonly Pick<OngoingReassignment, 'topic' | 'partition' | 'adding' | 'removing'>[];
   /** The size in bytes of each partition's largest replica, keyed by `partitionKey`. */
   readonly sizes: ReadonlyMap<string, number>;
-  /** The configured replication factor of each internal topic, by name. */
+  /** The replication factor up to which each topic grows with the cluster, by name. Other topics may be omitted. */
   readonly replicaFactors: ReadonlyMap<string, number>;
 }
 
@@ -55,7 +56,7 @@ export function* layoutInSteps(placement: Placement): Steps<Layout> {
   const unregistered = new Set<number>();
   const topics: LayoutTopic[] = [];
   for (const topic of placement.topics) {
-    const targetReplicaCount = isRepairing ? (replicaFactors.get(topic.name) ?? 0) : 0;
+    const targetReplicaCount = targetReplicaCountOf(topic.name, replicaFactors.get(topic.name) ?? 0, placement);
     const partitions = topic.partitions.map(({ partition, replicas, isr, leaderId }) => {
       for (const id of replicas) unregistered.add(id);
       const key = partitionKey(topic.name, partition);

@@ -58,6 +58,15 @@ export async function createTopics(
   );
 }
 
+/**
+ * Returns −1 if the brokers would give the topic this many replicas by default, and otherwise the count. A topic that is modeled
+ * on another one then still grows with the cluster.
+ */
+export async function factorUnlessDefault(cluster: Cluster, name: string, replicaCount: number): Promise<number> {
+  const [validated] = await createTopics(cluster, [{ name, partitions: 1 }], { validateOnly: true });
+  return validated?.replicationFactor === replicaCount ? -1 : replicaCount;
+}
+
 /** Returns the effective configs that the topic would have. Returns null if it is invalid, or the user may not read them. */
 export async function previewTopicConfigs(cluster: Cluster, topic: NewTopic): Promise<Map<string, string> | null> {
   const draft = { topics: [toCreatableTopic(topic)], timeoutMs: cluster.options.requestTimeoutMs, validateOnly: true };

@@ -1,23 +1,24 @@
 /**
- * Finds the machines and racks whose loss would end the quorum, or stop `acks=all` writes to a replicated partition. The CLI, the
- * console and the metrics share this rule.
+ * Finds the machines and racks whose loss would end the quorum, or stop `acks=all` writes to a replicated partition, and the
+ * brokers whose disks have the only copy of a partition. The CLI, the console and the metrics share this rule.
  *
  * It judges where voters and replicas are assigned, not which of them are running, so a restart changes nothing. A risk is not a
  * finding, because nothing has failed yet.
  */
 import { someNames } from '@jackdaw/metadata';
+import { minIsrFor, type MinIsrSetting } from '@jackdaw/protocol';
 import { votersByMachine, type PlacedBroker, type QuorumAddresses } from './voter-machines.ts';
 
 export const acceptedRisksKey = 'jackdaw.health.accepted.risks';
 
 /** These names appear in JSON output, in metric labels and in `acceptedRisksKey`, so they must not change. */
-export type FailureDomain = 'machine' | 'rack';
+export type FailureDomain = 'machine' | 'rack' | 'disk';
 
 export interface FailureRisk {
   readonly domain: FailureDomain;
-  /** The machines or racks. The loss of any one of them has the effect. */
+  /** The machines, the racks, or for `disk` the broker ids. The loss of any one of them has the effect. */
   readonly names: readonly string[];
-  readonly effect: 'quorum' | 'writes';
+  readonly effect: 'quorum' | 'writes' | 'records';
   readonly problem: string;
   readonly remedy: string;
 }
@@ -60,6 +61,8 @@ const safeQuorumDomains = 3;
 export class FailureDomains {
   readonly #voters: readonly number[];
   readonly #judged: readonly Domains[];
+  /** The partitions with one replica. Null if the cluster has no second broker, or accepts the risk. */
+  readonly #singleCopies: Tally | null;
 
   constructor({ brokers, quorum, accepted }: ClusterLayout) {
     this.#voters = (quorum?.voters ?? []).map(({ replicaId }) => replicaId).toSorted((a, b) => a - b);
@@ -74,17 +77,22 @@ export class FailureDomains {
     });
     const all = [domainsOf('machine', machines), domainsOf('rack', racks, withoutSingleMachines(racks, machines))];
     this.#judged = all.filter(({ domain, nameOf }) => brokers.length > 1 && nameOf.size > 0 && !accepted.includes(domain));
+    this.#singleCopies = brokers.length > 1 && !accepted.includes('disk') ? newTally() : null;
   }
 
   /** Whether any partition could be at risk. If not, there is no need to add them. */
   get isJudging(): boolean {
-    return this.#judged.length > 0;
+    return this.#judged.length > 0 || this.#singleCopies !== null;
   }
 
   /** `replicas` are those that remain after a reassignment. Without `name`, the partition is only counted. */
-  addPartition(replicas: readonly number[], minInsyncReplicas: number, name?: string): void {
+  addPartition(replicas: readonly number[], minInsyncReplicas: MinIsrSetting, name?: string): void {
+    if (replicas.length === 1 && this.#singleCopies !== null) {
+      this.#singleCopies.count++;
+      this.#singleCopies.domainNames.add(String(replicas[0]));
+    }
     if (replicas.length < 2) return;
-    const spareReplicas = Math.max(0, replicas.length - minInsyncReplicas);
+    const spareReplicas = replicas.length - minIsrFor(minInsyncReplicas, replicas.length);
     for (const { nameOf, crowded, withoutSpare } of this.#judged) {
       const names = replicas.map((id) => nameOf.get(id));
       const critical = names.filter((one): one is string => one !== undefined && countOf(names, one) > spareReplicas);
@@ -100,7 +108,8 @@ export class FailureDomains {
   }
 
   get risks(): FailureRisk[] {
-    return this.#judged.flatMap((domains) => [...quorumRisks(domains, this.#voters), ...writeRisks(domains)]);
+    const ofDomains = this.#judged.flatMap((domains) => [...quorumRisks(domains, this.#voters), ...writeRisks(domains)]);
+    return [...ofDomains, ...diskRisks(this.#singleCopies)];
   }
 }
 
@@ -182,6 +191,14 @@ function writeRisks({ domain, brokerDomains, crowded, withoutSpare }: Domains): 
     ...riskOf(crowded, 'with too many replicas there', spread),
     ...riskOf(withoutSpare, 'that need all their replicas', 'add replicas to them, or lower their min.insync.replicas'),
   ];
+}
+
+function diskRisks(singleCopies: Tally | null): FailureRisk[] {
+  if (singleCopies === null || singleCopies.count === 0) return [];
+  const names = [...singleCopies.domainNames].sort((a, b) => Number(a) - Number(b));
+  const problem = `losing one disk would lose the records of partitions with a single replica (${singleCopies.count} in all)`;
+  const remedy = `add replicas with the commands that \`jackdaw cluster health\` prints, ${orAccept('disk')}`;
+  return [{ domain: 'disk', names, effect: 'records', problem, remedy }];
 }
 
 function losing(domain: FailureDomain, names: readonly string[]): string {

@@ -1,4 +1,5 @@
 /** Defines when a partition counts as offline, under-replicated or under its min ISR. */
+import { minIsrFor, type MinIsrSetting } from '@jackdaw/protocol';
 
 export interface PartitionProblems {
   /** The number of partitions without a leader. They may also be counted in `underMinIsr`. */
@@ -17,14 +18,14 @@ export interface JudgedPartition {
 
 export const noPartitionProblems: PartitionProblems = { offline: 0, underReplicated: 0, underMinIsr: 0 };
 
-/** Adds a partition to the counts, or subtracts it if `sign` is −1. `minIsr` is capped at the replica count. */
+/** Adds a partition to the counts, or subtracts it if `sign` is −1. */
 export function countPartition(
   counts: Record<keyof PartitionProblems, number>,
   { leader, isr, replicas, addingReplicas }: JudgedPartition,
-  minIsr: number,
+  minIsr: MinIsrSetting,
   sign: 1 | -1 = 1,
 ): void {
   if (leader < 0) counts.offline += sign;
   if (replicas.some((id) => !isr.includes(id) && !addingReplicas.includes(id))) counts.underReplicated += sign;
-  if (isr.length < Math.min(minIsr, replicas.length - addingReplicas.length)) counts.underMinIsr += sign;
+  if (isr.length < minIsrFor(minIsr, replicas.length - addingReplicas.length)) counts.underMinIsr += sign;
 }

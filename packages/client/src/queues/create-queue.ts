@@ -3,14 +3,14 @@
  * is never altered, so running it again after a failure completes the queue.
  */
 import { errorMessageOf, expectDefined, formatAmount } from '@jackdaw/base';
-import { dedupWindowKey, ErrorCode, queueNames } from '@jackdaw/protocol';
+import { dedupWindowKey, ErrorCode, fullReplicationFactor, queueNames } from '@jackdaw/protocol';
 import { alterConfigs, describeConfigs, type ConfigEntry, type ConfigResource } from '../admin/configs.ts';
 import { describeFeatures } from '../admin/features.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import { describeGroup } from '../admin/groups.ts';
 import type { Outcome } from '../admin/outcome.ts';
 import { describeShareGroup } from '../admin/share-groups.ts';
-import { createTopics } from '../admin/topics.ts';
+import { createTopics, factorUnlessDefault } from '../admin/topics.ts';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
 import { sleepUnlessAborted } from '../sleep.ts';
@@ -40,6 +40,8 @@ export interface QueueResource extends PlannedResource {
 export interface QueueSupport {
   readonly isJackdaw: boolean;
   readonly shareLevel: number;
+  /** False for Apache Kafka and for clusters of earlier releases, which keep one copy by default. */
+  readonly hasSafeDefaults: boolean;
 }
 
 export interface InspectedQueue {
@@ -57,7 +59,8 @@ export interface CreateQueueOptions {
 
 /** The `share.version` that adds dead-letter topics (KIP-1191). */
 const deadLetterLevel = 2;
-const safeReplicationFactor = 3;
+/** The `jackdaw.version` from which the brokers' default replication factor is known to be safe. */
+const safeDefaultsLevel = 8;
 /** A caller can lose the race for each of the four topics, and then see stale metadata for a while. */
 const maxLostRaces = 20;
 
@@ -90,7 +93,7 @@ function kafkaCodeOf(error: unknown): number | null {
 
 /** Plans the queue and compares it with the cluster. */
 export async function inspectQueue(cluster: Cluster, name: string, options: QueueOptions): Promise<InspectedQueue> {
-  const { isJackdaw, shareLevel } = await describeQueueSupport(cluster);
+  const { isJackdaw, shareLevel, hasSafeDefaults } = await describeQueueSupport(cluster);
   if (shareLevel < deadLetterLevel) {
     throw new QueueError(
       'UNSUPPORTED',
@@ -98,7 +101,7 @@ export async function inspectQueue(cluster: Cluster, name: string, options: Queu
       { hint: 'see `jackdaw cluster features`; Apache Kafka supports this level from version 4.4' },
     );
   }
-  const plan = planQueue(name, options, { isJackdaw, ...(await defaultLayout(cluster, name, options)) });
+  const plan = planQueue(name, options, { isJackdaw, ...(await defaultLayout(cluster, name, options, hasSafeDefaults)) });
   const resources = await Promise.all(
     plan.map((resource) => (resource.type === 'topic' ? inspectTopic : inspectGroup)(cluster, resource)),
   );
@@ -111,6 +114,7 @@ export async function describeQueueSupport(cluster: Cluster): Promise<QueueSuppo
   return {
     isJackdaw: features.some(({ name }) => name === 'jackdaw.version'),
     shareLevel: features.find(({ name }) => name === 'share.version')?.level ?? 0,
+    hasSafeDefaults: features.some(({ name, level }) => name === 'jackdaw.version' && level >= safeDefaultsLevel),
   };
 }
 
@@ -131,12 +135,13 @@ async function createMissing(cluster: Cluster, resources: readonly QueueResource
 
 /**
  * Returns the default partition count and replication factor for a queue's new topics. They copy the job topic's, if it exists.
- * Otherwise they are the brokers' defaults, but with three replicas where possible.
+ * Otherwise they are the brokers' defaults. Where those may be unsafe, a queue gets three replicas if possible.
  */
 async function defaultLayout(
   cluster: Cluster,
   queue: string,
   options: QueueOptions,
+  hasSafeDefaults: boolean,
 ): Promise<{ defaultPartitions: number; defaultReplicationFactor: number }> {
   const name = queueNames(queue).topic;
   const existing = (await findTopic(cluster, name))?.partitions;
@@ -145,10 +150,8 @@ async function defaultLayout(
   const topic = { name, replicationFactor: options.replicationFactor ?? -1 };
   const [validated] = await createTopics(cluster, [topic], { validateOnly: true });
   const { partitions, replicationFactor } = expectDone({ type: 'topic', name }, validated);
-  return {
-    defaultPartitions: partitions,
-    defaultReplicationFactor: Math.max(replicationFactor, Math.min(safeReplicationFactor, cluster.brokers.size)),
-  };
+  const minFactor = hasSafeDefaults ? 1 : Math.min(fullReplicationFactor, cluster.brokers.size);
+  return { defaultPartitions: partitions, defaultReplicationFactor: Math.max(replicationFactor, minFactor) };
 }
 
 async function inspectTopic(cluster: Cluster, resource: PlannedResource): Promise<QueueResource> {
@@ -252,10 +255,12 @@ async function create(cluster: Cluster, resource: QueueResource, validateOnly: b
     expectDone(resource, await alterConfigs(cluster, { type, name }, changes, { validateOnly }));
     return;
   }
+  const replicaCount = Number(actual.get(replicationFactorKey));
+  const isFactorChosen = settings.some(({ key, isRequired }) => key === replicationFactorKey && isRequired);
   const topic = {
     name,
     partitions: Number(actual.get(partitionsKey)),
-    replicationFactor: Number(actual.get(replicationFactorKey)),
+    replicationFactor: isFactorChosen ? replicaCount : await factorUnlessDefault(cluster, name, replicaCount),
     configs: new Map(settings.filter(isConfig).map(({ key, value }) => [key, value])),
   };
   expectDone(resource, (await createTopics(cluster, [topic], { validateOnly }))[0]);

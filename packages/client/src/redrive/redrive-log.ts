@@ -12,7 +12,7 @@ import { utf8Decode } from '@jackdaw/base';
 import { ErrorCode, redriveLogOf } from '@jackdaw/protocol';
 import { findTopic } from '../admin/find-topic.ts';
 import { listOffsets } from '../admin/offsets.ts';
-import { createTopics } from '../admin/topics.ts';
+import { createTopics, factorUnlessDefault } from '../admin/topics.ts';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
@@ -153,7 +153,7 @@ export class RedriveLog {
   async createTopic(cluster: Cluster): Promise<void> {
     const name = redriveLogOf(this.#topic.name);
     if ((await findTopic(cluster, name)) !== null) return;
-    const replicationFactor = this.#topic.partitions[0]?.replicas.length ?? -1;
+    const replicationFactor = await factorUnlessDefault(cluster, name, this.#topic.partitions[0]?.replicas.length ?? -1);
     const [created] = await createTopics(cluster, [{ name, partitions: 1, replicationFactor, configs: redriveLogConfigs }]);
     if (created?.error !== undefined && created.error.code !== ErrorCode.TOPIC_ALREADY_EXISTS)
       throw new KafkaError(

@@ -59,7 +59,12 @@ async function read({ withClient, host }: Call, resource: ConfigResource): Promi
     entries: entries.map(({ name, value, source, isReadOnly, isSensitive, documentation, type }) => ({
       name,
       value: isSensitive ? null : value,
-      defaultValue: isSensitive ? null : host.defaultOf(resource.type === 'topic' ? 'topic' : 'broker', name),
+      // Some defaults depend on the number of replicas or brokers.
+      defaultValue: isSensitive
+        ? null
+        : source === 'default'
+          ? value
+          : host.defaultOf(resource.type === 'topic' ? 'topic' : 'broker', name),
       source: sources[source],
       isReadOnly,
       documentation: documentation ?? '',

@@ -10,6 +10,7 @@ import {
   type Outcome,
 } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, isOn, optionalWhole, pageOf, textOf, wholeOf, type TopicState } from '@jackdaw/http';
+import { minIsrFor } from '@jackdaw/protocol';
 import type { TopicDetail, TopicRow, WaitingRecords } from '../contract.ts';
 import { VisibleLag } from '../groups/visible-lag.ts';
 import type { TopicSettings } from '../host.ts';
@@ -215,7 +216,7 @@ function stateOf({ partitions }: TopicState, { minInsyncReplicas }: TopicSetting
   for (const { leader, isr, replicas, addingReplicas } of partitions.values()) {
     const settled = replicas.length - addingReplicas.length;
     if (leader < 0) return 'offline';
-    if (isr.length < Math.min(minInsyncReplicas, settled)) worst = 2;
+    if (isr.length < minIsrFor(minInsyncReplicas, settled)) worst = 2;
     else if (isr.length < settled) worst = Math.max(worst, 1);
   }
   return states[worst] ?? 'ok';

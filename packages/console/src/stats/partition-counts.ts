@@ -5,6 +5,7 @@
 import { Slices } from '@jackdaw/base';
 import { countPartition } from '@jackdaw/client';
 import type { PartitionState, TopicState } from '@jackdaw/http';
+import { minIsrKey, type MinIsrSetting } from '@jackdaw/protocol';
 import type { ClusterChange, ConsoleHost } from '../host.ts';
 
 export interface Counts {
@@ -24,7 +25,7 @@ interface Counted {
   readonly all: { -readonly [name in keyof Counts]: number };
   readonly brokers: Map<number, { leaders: number; replicas: number }>;
   /** `min.insync.replicas` by topic id, as it was when its partitions were counted. */
-  readonly minIsrs: Map<string, number>;
+  readonly minIsrs: Map<string, MinIsrSetting>;
 }
 
 type Host = Pick<ConsoleHost, 'cluster' | 'topicSettings' | 'clock' | 'scheduler'>;
@@ -55,7 +56,9 @@ export class PartitionCounts {
 
   /** Updates the counts for a metadata change. */
   onChange(change: ClusterChange): void {
-    if ([...change.changedConfigs.values()].some(({ names }) => names.has('min.insync.replicas'))) {
+    // The suffix also matches the stored copy of the controller's static value.
+    const names = [...change.changedConfigs.values()].flatMap((config) => [...config.names]);
+    if (names.some((name) => name.endsWith(minIsrKey))) {
       this.#counted = null;
       this.#partial = null;
       return;
@@ -140,7 +143,11 @@ function emptyCounts(): Counted {
 }
 
 /** Adds a partition to the counts, or subtracts it if `sign` is -1. */
-function count({ all, brokers }: Counted, partition: PartitionState, { minIsr, sign }: { minIsr: number; sign: 1 | -1 }): void {
+function count(
+  { all, brokers }: Counted,
+  partition: PartitionState,
+  { minIsr, sign }: { minIsr: MinIsrSetting; sign: 1 | -1 },
+): void {
   const { leader, replicas, addingReplicas, removingReplicas } = partition;
   const countsOf = (id: number): { leaders: number; replicas: number } => {
     const known = brokers.get(id) ?? { leaders: 0, replicas: 0 };

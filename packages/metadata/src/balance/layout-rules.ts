@@ -4,10 +4,12 @@
  * The active controller applies them to its image and the CLI to the brokers' responses, so both produce the same plan.
  */
 
-import { auditTopic } from '@jackdaw/protocol';
+import { auditTopic, fullReplicationFactor, schemasTopic } from '@jackdaw/protocol';
 import type { NumberKey } from '../config/broker-keys.ts';
 import type { NodeId } from '@jackdaw/base';
 import type { balanceModes } from '../config/broker-keys-balance.ts';
+import type { ConfigView } from '../config/config-view.ts';
+import type { TopicImage } from '../image-parts.ts';
 import type { PartitionRegistration } from '../partition-registration.ts';
 import { noLeader } from '../records.ts';
 import { allCoordinatorTopics } from '../coordinator-topics.ts';
@@ -27,6 +29,25 @@ export const replicaFactorKeys: ReadonlyMap<string, NumberKey> = new Map<string,
   ...allCoordinatorTopics.map(({ name, settings }) => [name, settings.replicationFactor] as const),
   [auditTopic, 'offsets.topic.replication.factor'],
 ]);
+
+/** Returns the replication factor up to which a topic grows with the cluster, or 0 if it keeps its factor. */
+export function grownReplicationFactor(
+  topic: Pick<TopicImage, 'name' | 'growsWithCluster'>,
+  view: Pick<ConfigView, 'number'>,
+): number {
+  const key = replicaFactorKeys.get(topic.name);
+  if (key !== undefined) return view.number(key);
+  return topic.growsWithCluster ? fullReplicationFactor : 0;
+}
+
+/**
+ * Returns the number of replicas that the planner should bring a topic up to. `_schemas` grows only while brokers are being
+ * filled, because earlier releases left it small, and an upgrade must not move data.
+ */
+export function targetReplicaCountOf(topicName: string, grownFactor: number, goals: BalanceGoals): number {
+  if (!repairsAutomatically(goals)) return 0;
+  return topicName === schemasTopic && goals.fill.size > 0 ? fullReplicationFactor : grownFactor;
+}
 
 /** Classifies a broker for the planner. `isOpen` means that it is live and has a log directory that accepts new replicas. */
 export function brokerBalanceRole(

@@ -19,9 +19,9 @@ jackdaw.balance.max.bytes long 4294967296 >=1 cluster medium
 jackdaw.balance.max.partitions int 50 >=1 cluster medium
   Maximum number of partitions that the balancer moves at once.
 jackdaw.balance.mode string brokers {off,brokers,continuous} cluster high
-  When partitions are reassigned automatically. brokers: when the set of brokers changes, to fill new brokers and to bring
-  internal topics up to their configured replication factor. continuous: also when the imbalance between brokers exceeds 20%.
-  off: never.
+  When partitions are reassigned automatically. brokers: when the set of brokers changes, to fill new brokers and to add
+  replicas to internal topics and to topics whose replication factor was left unset. continuous: also when the imbalance between
+  brokers exceeds 20%. off: never.
 jackdaw.balance.paused boolean false - cluster medium
   If true, the balancer starts no new reassignments. Those in progress continue.
 jackdaw.balance.priority string producers {producers,reassignments} cluster medium

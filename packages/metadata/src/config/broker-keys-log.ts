@@ -108,8 +108,9 @@ message.max.bytes int 1048588 >=0 cluster high
   Default for the topic config max.message.bytes: the largest record batch that the broker accepts.
 num.replica.alter.log.dirs.threads int null - ro high
   Number of replicas that can move between log directories at once. Defaults to the number of log directories.
-min.insync.replicas int 1 >=1 cluster high
-  Default for the topic config of the same name.
+min.insync.replicas int 2 >=1 cluster high
+  Default for the topic config of the same name. If it is not set, it is 1 for a partition with fewer than three replicas. Of the
+  config files, only the active controller's counts, so give all voters the same value.
 unclean.leader.election.enable boolean false - cluster high
   Default for the topic config of the same name.
 `;

@@ -41,9 +41,9 @@ jackdaw.sideline.lag.ms int 250 >=10 cluster medium
   limit is 40% of this. Raise it above the round-trip time of a distant broker.
 jackdaw.sideline.probation.ms int 30000 >=0 cluster medium
   How long a sidelined broker must keep pace before it is readmitted. Each relapse doubles the time, up to ten minutes.
-jackdaw.health.accepted.risks list '' [machine,rack] cluster medium
+jackdaw.health.accepted.risks list '' [machine,rack,disk] cluster medium
   The failures that this cluster need not survive. Health then does not warn that the loss of one machine, or of one rack, would
-  end the quorum or stop writes. It has no other effect.
+  end the quorum or stop writes, or that the loss of one disk would cost records. It has no other effect.
 jackdaw.health.slow.request.ms int 150 >=1 cluster medium
   How long a write, read, commit or coordinator lookup may take before it counts as slow. A long poll's wait is not included.
   Sustained slowness is a warning in jackdaw cluster health, the console and the metrics, and has no other effect.

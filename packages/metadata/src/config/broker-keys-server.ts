@@ -98,9 +98,10 @@ jackdaw.volume.warning string null - ro low
   Set by the container image to report an unused volume.
 jackdaw.create.topics string null - ro low
   Topics to create at startup, as name:partitions:replicas[:cleanup.policy], separated by commas.
-default.replication.factor int 1 >=1 ro medium
-  Default replication factor for new topics. Must not exceed the number of brokers. The active controller's value applies,
-  unless a client auto-creates the topic through a broker that sets this key.
+default.replication.factor int 3 >=1 ro medium
+  Default replication factor for new topics. If it is not set, a topic in a smaller cluster gets a replica on each broker, and
+  grows with the cluster. A value that is set must not exceed the number of brokers. The active controller's value applies, unless
+  a client auto-creates the topic through a broker that sets this key.
 delete.topic.enable boolean true - ro high
   Whether topics may be deleted.
 num.partitions int 1 >=1 ro medium
@@ -158,7 +159,7 @@ transaction.remove.expired.transaction.cleanup.interval.ms int 3600000 >=1 ro lo
 transaction.state.log.load.buffer.size int 5242880 >=1 ro high
   Read size, in bytes, when a coordinator loads a partition of __transaction_state.
 transaction.state.log.min.isr int 2 >=1 ro high
-  min.insync.replicas of __transaction_state. Reduced if the topic has fewer replicas than configured.
+  min.insync.replicas of __transaction_state. A value of 2 is left unset if the topic starts with too few replicas.
 transaction.state.log.num.partitions int 50 >=1 ro high
   Number of partitions with which __transaction_state is created.
 transaction.state.log.replication.factor short 3 >=1 ro high

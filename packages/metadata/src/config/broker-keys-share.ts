@@ -57,7 +57,7 @@ share.coordinator.load.buffer.size int 5242880 >=1 ro high
 share.coordinator.snapshot.update.records.per.snapshot int 500 0..500 ro medium
   Number of updates to a share partition's state after which the coordinator writes a snapshot.
 share.coordinator.state.topic.min.isr short 2 >=1 ro high
-  min.insync.replicas of __share_group_state. Reduced if the topic has fewer replicas than configured.
+  min.insync.replicas of __share_group_state. A value of 2 is left unset if the topic starts with too few replicas.
 share.coordinator.state.topic.num.partitions int 50 >=1 ro high
   Number of partitions with which __share_group_state is created.
 share.coordinator.state.topic.replication.factor short 3 >=1 ro high

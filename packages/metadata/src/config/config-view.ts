@@ -7,6 +7,7 @@
  */
 
 import { assert, expectDefined } from '@jackdaw/base';
+import { minIsrKey } from '@jackdaw/protocol';
 import {
   brokerConfigKeys,
   type BooleanKey,
@@ -20,6 +21,7 @@ import { brokerKeyNamed } from './listener-keys.ts';
 import type { ConfigKey, ConfigValue } from './config-key.ts';
 import { parseConfigValue, splitList } from './parse-value.ts';
 import { perAddressKeys } from './per-address-limits.ts';
+import { staticMinIsrConfig, withStoredMinIsr } from './static-min-isr.ts';
 import { validateBrokerConfigChange, type BrokerConfigChange } from './validate-broker.ts';
 
 export type ConfigMap = ReadonlyMap<string, string>;
@@ -30,7 +32,7 @@ export interface ConfigLayers {
   readonly dynamicBroker: ConfigMap;
   /** The cluster-wide defaults (the BROKER resource with an empty name). */
   readonly dynamicDefault: ConfigMap;
-  /** Flags, environment variables and the config file, merged at startup. */
+  /** Flags, environment variables and the config file, merged at startup. `min.insync.replicas` is the controller's. */
   readonly staticBroker: ConfigMap;
 }
 
@@ -62,6 +64,7 @@ const noAddressReason = 'max.connections.per.ip can be 0 only if max.connections
 
 export class ConfigView {
   readonly references: References;
+  readonly #ownStaticConfig: ConfigMap;
   #layers: ConfigLayers;
   #ignored: IgnoredConfig[] = [];
   /** A cache of parsed values, cleared whenever a layer changes. Its size is bounded by the number of config keys. */
@@ -70,6 +73,7 @@ export class ConfigView {
   /** `staticBroker` must contain only explicitly set configs that have already been validated. */
   constructor(staticBroker: ConfigMap, references: References = { inDynamic: asWritten, inLoginFile: asWritten }) {
     this.references = references;
+    this.#ownStaticConfig = staticBroker;
     this.#layers = { dynamicBroker: new Map(), dynamicDefault: new Map(), staticBroker };
   }
 
@@ -86,7 +90,8 @@ export class ConfigView {
   replaceDynamic(stored: { readonly dynamicBroker: ConfigMap; readonly dynamicDefault: ConfigMap }): string[] {
     const warnings: string[] = [];
     const applied = { broker: new Map<string, string>(), cluster: new Map<string, string>() };
-    this.#layers = { dynamicBroker: applied.broker, dynamicDefault: applied.cluster, staticBroker: this.#layers.staticBroker };
+    const staticBroker = withStoredMinIsr(this.#ownStaticConfig, stored.dynamicDefault.get(staticMinIsrConfig));
+    this.#layers = { dynamicBroker: applied.broker, dynamicDefault: applied.cluster, staticBroker };
     this.#ignored = [];
     this.#parsed.clear();
     const ignore = (config: IgnoredConfig, loggedReason = config.reason): void => {
@@ -99,6 +104,7 @@ export class ConfigView {
     };
     for (const scope of scopes) {
       for (const [name, value] of scope === 'broker' ? stored.dynamicBroker : stored.dynamicDefault) {
+        if (name === staticMinIsrConfig) continue;
         // Resolve references only in sensitive configs, so that a client can never read the resolved value back.
         const resolved = (brokerKeyNamed(name)?.sensitive === true ? this.references.inDynamic : asWritten)(value);
         if (!resolved.ok) {
@@ -116,7 +122,17 @@ export class ConfigView {
         if (value !== undefined && this.#admitsNoAddress()) ignore({ scope, name, value, reason: noAddressReason });
       }
     }
-    return warnings;
+    return [...warnings, ...this.#overriddenMinIsrWarnings()];
+  }
+
+  #overriddenMinIsrWarnings(): string[] {
+    const own = this.#ownStaticConfig.get(minIsrKey);
+    if (own === undefined || (this.isSet(minIsrKey) && Number(own) === this.number(minIsrKey))) return [];
+    const reason = this.#layers.dynamicDefault.has(minIsrKey)
+      ? `the cluster-wide value is ${this.text(minIsrKey)}`
+      : "only the active controller's config file counts";
+    const remedy = `to apply it, run \`jackdaw broker config set default ${minIsrKey}=${own}\``;
+    return [`${minIsrKey}=${own} in this node's configuration is not in force, because ${reason}; ${remedy}`];
   }
 
   #admitsNoAddress(): boolean {

@@ -4,6 +4,7 @@
  * in milliseconds (`ConfigHelper`).
  */
 
+import { fullReplicationFactor, growsWithClusterKey, minIsrFor, minIsrKey } from '@jackdaw/protocol';
 import { brokerConfigKeys } from './broker-keys.ts';
 import type { ConfigKey, ConfigSynonym, ConfigTable, ConfigType } from './config-key.ts';
 import type { ConfigMap, ConfigView, IgnoredConfig } from './config-view.ts';
@@ -62,6 +63,8 @@ export interface DescribeOptions {
   readonly names?: readonly string[] | null;
   readonly includeSynonyms?: boolean;
   readonly includeDocumentation?: boolean;
+  /** A topic's replica count, or for a broker the default replication factor in its cluster. Two defaults depend on it. */
+  readonly replicaCount?: number;
 }
 
 const typeCodes: Readonly<Record<ConfigType, number>> = {
@@ -99,6 +102,20 @@ export function describeConfigs(resource: DescribedResource, options: DescribeOp
     case 'cluster-default':
       return withIgnored(describeClusterDefault(options), 'cluster', options);
   }
+}
+
+/** Describes whether a topic grows with the cluster. That is not stored as a config, so that tools do not copy or remove it. */
+export function growthEntry(growsWithCluster: boolean): ConfigEntry {
+  return {
+    name: growsWithClusterKey,
+    value: String(growsWithCluster),
+    readOnly: true,
+    configSource: configSources.defaultConfig,
+    isSensitive: false,
+    synonyms: [],
+    configType: typeCodes.boolean,
+    documentation: null,
+  };
 }
 
 /**
@@ -207,7 +224,8 @@ interface EntryParts {
 }
 
 /** Every entry is built here, so this is the one place that hides sensitive values. */
-function entry(key: ConfigKey, { value, all, readOnly, options }: EntryParts): ConfigEntry {
+function entry(key: ConfigKey, parts: EntryParts): ConfigEntry {
+  const { value, all, readOnly, options } = withDefaultInForce(key.name, parts);
   return {
     name: key.name,
     value: key.sensitive ? null : value,
@@ -218,6 +236,15 @@ function entry(key: ConfigKey, { value, all, readOnly, options }: EntryParts): C
     configType: typeCodes[key.type],
     documentation: options.includeDocumentation === true ? key.doc : null,
   };
+}
+
+/** Replaces a built-in default that depends on the number of replicas. */
+function withDefaultInForce(name: string, parts: EntryParts): EntryParts {
+  if (name !== minIsrKey && name !== 'default.replication.factor') return parts;
+  const { replicaCount = fullReplicationFactor } = parts.options;
+  const value = String(name === minIsrKey ? minIsrFor('unset', replicaCount) : replicaCount);
+  const all = parts.all.map((one) => (one.source === configSources.defaultConfig ? { ...one, value } : one));
+  return { ...parts, all, value: all[0]?.source === configSources.defaultConfig ? value : parts.value };
 }
 
 /**

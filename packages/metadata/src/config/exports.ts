@@ -41,6 +41,7 @@ export {
 export {
   configSources,
   describeConfigs,
+  growthEntry,
   type ConfigEntry,
   type ConfigEntrySynonym,
   type ConfigSourceCode,
@@ -82,6 +83,8 @@ export { validateBrokerConfigChange, type BrokerConfigChange } from './validate-
 export { inheritances, validateInheritedValue } from './inherited-values.ts';
 export { perAddressKeys, perAddressLimits } from './per-address-limits.ts';
 export { resetDurationMs } from './share-reset.ts';
+export { minIsrSettingOf } from './min-isr.ts';
+export { staticMinIsrConfig } from './static-min-isr.ts';
 export { protectedKey } from './protection-keys.ts';
 export { brokerRetentionKeys, retentionOf, topicRetentionKeys, withChanges, type Retention } from './retention.ts';
 export { discoveryKeys, reliesOnZooKeeper, zooKeeperWarning } from './zookeeper.ts';

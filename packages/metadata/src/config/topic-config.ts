@@ -4,11 +4,13 @@
  */
 
 import { assert, expectDefined } from '@jackdaw/base';
+import type { MinIsrSetting } from '@jackdaw/protocol';
 import type { MirrorTopic } from '../mirrors/mirror-image.ts';
 import { acksOneModeKey } from './acks-keys.ts';
 import type { ConfigKey, ConfigTable, ConfigValue } from './config-key.ts';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 import { inheritedText, retainingValueFor } from './inherited-values.ts';
+import { minIsrSettingOf } from './min-isr.ts';
 import { canonicalConfigText, parseConfigValue } from './parse-value.ts';
 import { restoreIncompleteKey } from './restore-keys.ts';
 import { schemaContextOf } from './schema-context.ts';
@@ -66,7 +68,7 @@ export interface TopicConfig {
   readonly messageTimestampType: 'CreateTime' | 'LogAppendTime';
   readonly minCleanableDirtyRatio: number;
   readonly minCompactionLagMs: number;
-  readonly minInsyncReplicas: number;
+  readonly minInsyncReplicas: MinIsrSetting;
   /** Null unless the topic is a read-only copy from another cluster. */
   readonly mirrored: MirrorTopic | null;
   readonly preallocate: boolean;
@@ -134,7 +136,7 @@ export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView, mir
     messageTimestampType: value('message.timestamp.type') === 'LogAppendTime' ? 'LogAppendTime' : 'CreateTime',
     minCleanableDirtyRatio: number('min.cleanable.dirty.ratio'),
     minCompactionLagMs: number('min.compaction.lag.ms'),
-    minInsyncReplicas: number('min.insync.replicas'),
+    minInsyncReplicas: minIsrSettingOf(overrides, view),
     mirrored,
     preallocate: value('preallocate') === true,
     isRestoreIncomplete: value(restoreIncompleteKey) === true,

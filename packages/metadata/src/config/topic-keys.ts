@@ -128,8 +128,9 @@ min.cleanable.dirty.ratio double 0.5 0..1 cluster medium
   Fraction of a log's bytes that must be uncompacted before the log is compacted.
 min.compaction.lag.ms long 0 >=0 cluster medium
   Minimum age of a record before compaction may remove it.
-min.insync.replicas int 1 >=1 cluster medium
+min.insync.replicas int 2 >=1 cluster medium
   Minimum ISR size for writes with acks=all. Below it, they fail with NOT_ENOUGH_REPLICAS. It is capped at the replication factor.
+  If it is not set, it is 1 for a partition with fewer than three replicas.
 retention.bytes long -1 - cluster medium
   Partition size above which the oldest segments are deleted. -1 means no limit.
 retention.ms long 604800000 >=-1 cluster medium

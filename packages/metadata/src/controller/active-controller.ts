@@ -37,6 +37,7 @@ import type {
 import { balanceLeaders, electMissingLeaders, electUncleanLeaders, fenceStaleBrokers, maxElectionsPerRound } from './periodic.ts';
 import { SickBrokers } from './sick-brokers.ts';
 import { judgeBrokers, relieveSidelinedBrokers } from './sideline-changes.ts';
+import { minIsrRecords } from './store-min-isr.ts';
 import { SuccessorHints } from './successor-hints.ts';
 
 export interface ActiveControllerOptions {
@@ -71,6 +72,8 @@ export interface ControllerMoment {
 export const defaultMaxEntryBytes = 4 * 1024 * 1024;
 /** How often leaderless partitions are checked for a possible unclean election. */
 export const uncleanElectionIntervalMs = 5_000;
+/** How often a change of `min.insync.replicas` that would stop writes is retried. */
+const minIsrIntervalMs = 1_000;
 /**
  * The maximum number of records per Raft entry for non-atomic changes, because a node serves clients only between entries. It
  * must fit a full batch of partition changes plus a registration, since a broker's epoch is the index of the entry that
@@ -106,6 +109,7 @@ export class ActiveController {
   #nextBalanceMs: number;
   #nextUncleanElectionMs: number;
   #nextTokenCheckMs: number;
+  #nextMinIsrCheckMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ActiveControllerOptions) {
     const { nowMs } = options;
@@ -186,19 +190,26 @@ export class ActiveController {
       const error = apiError('POLICY_VIOLATION', 'Unable to perform excessively large batch operation.');
       return { entries: [], records: [], events: [], response: operation.errorResponse(error, request.body) };
     }
-    const decision = this.#withQueueMarks(this.#propose(result, parts, request), request);
+    let decision = this.#propose(result, parts, request);
+    decision = this.#followedBy(decision, missingQueueMarks(this.#image, decision.records), request);
+    if (result.records.some(({ type }) => type === 'featureLevel'))
+      decision = this.#followedBy(decision, minIsrRecords(this.#image, this.#options), request);
     const affectsAll = this.#crashElections.takeBrokerChange() || result.events.some(({ type }) => type === 'broker-unfenced');
     this.#needsElections ||= affectsAll;
     const canElect = this.#crashElections.pollDue(request.nowMs) || affectsAll;
     return { ...decision, response: result.response, ...(canElect && { isPart: true }) };
   }
 
-  /** Marks the topics that a proposed decision has made part of a queue, so that the next request finds them marked. */
-  #withQueueMarks(decision: ControllerDecision, { nowMs, nextIndex }: ControllerMoment): ControllerDecision {
-    const marks = { records: missingQueueMarks(this.#image, decision.records), response: null, events: [] };
-    if (marks.records.length === 0) return decision;
-    const { entries } = this.#propose(marks, this.#entriesOf(marks), { nowMs, nextIndex: nextIndex + decision.entries.length });
-    return { ...decision, entries: [...decision.entries, ...entries], records: [...decision.records, ...marks.records] };
+  /** Proposes the records that a proposed decision has made necessary, so that the next request finds them applied. */
+  #followedBy(
+    decision: ControllerDecision,
+    records: readonly MetadataRecord[],
+    { nowMs, nextIndex }: ControllerMoment,
+  ): ControllerDecision {
+    if (records.length === 0) return decision;
+    const result = { records, response: null, events: [] };
+    const { entries } = this.#propose(result, this.#entriesOf(result), { nowMs, nextIndex: nextIndex + decision.entries.length });
+    return { ...decision, entries: [...decision.entries, ...entries], records: [...decision.records, ...records] };
   }
 
   /** Called when a broker's heartbeat stream ends unexpectedly. `tick` fences the broker unless it reconnects soon. */
@@ -233,6 +244,10 @@ export class ActiveController {
     decide((at) => judgeBrokers(this.#image, at));
     if (!this.#hasMarkedQueues) decide(() => ({ records: missingQueueMarks(this.#image, null), response: null, events: [] }));
     this.#hasMarkedQueues = true;
+    if (moment.nowMs >= this.#nextMinIsrCheckMs) {
+      this.#nextMinIsrCheckMs = moment.nowMs + minIsrIntervalMs;
+      decide((at) => ({ records: minIsrRecords(this.#image, at), response: null, events: [] }));
+    }
     const isPart = this.#continueIncrementalWork(moment, decide) || this.#runPeriodicTask(moment.nowMs, decide);
     return {
       entries: decisions.flatMap(({ entries }) => entries),

@@ -16,6 +16,7 @@ import { mirrorConfigKeys, mirrorDestinationKeys, transmittedMirrorSecrets } fro
 import { maxConfigValueLength } from '../config/parse-value.ts';
 import { protectedDefaultKey } from '../config/protection-keys.ts';
 import { isScheduleKey, unworkableScheduleProblem } from '../config/schedule-keys.ts';
+import { staticMinIsrConfig } from '../config/static-min-isr.ts';
 import { topicConfigKeys } from '../config/topic-keys.ts';
 import {
   validateClientMetricsConfig,
@@ -25,7 +26,7 @@ import {
   validateTopicConfigs,
 } from '../config/validate.ts';
 import { validateBrokerConfigChange } from '../config/validate-broker.ts';
-import { supportsAcksOneMode } from '../features.ts';
+import { supportsAcksOneMode, supportsUnsetMinIsr } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
 import { describedOverrides } from '../mirrors/mirror-configs.ts';
@@ -142,20 +143,23 @@ export function clearElrRecords(image: MetadataImage, records: readonly Metadata
   if (!image.isElrEnabled()) return [];
   return records
     .filter((record) => record.type === 'config')
-    .filter(({ name }) => name === minIsrConfig)
+    .filter(({ name }) => name === minIsrConfig || name === staticMinIsrConfig)
     .map(({ resourceType, resourceName }) => ({
       type: 'clearElr',
       topicName: resourceType === configResourceTypes.topic ? resourceName : '',
     }));
 }
 
-/** With ELR enabled, all brokers must agree on min ISR, so it must stay set cluster-wide and cannot be set per broker. */
+/**
+ * With ELR enabled, all brokers must agree on min ISR, so it cannot be set per broker. It must stay set cluster-wide while
+ * brokers would fall back to their own config files.
+ */
 function checkMinIsrChange(image: MetadataImage, { resourceType, resourceName, changes }: ConfigChangeSet): ApiError | null {
   if (!image.isElrEnabled() || resourceType !== configResourceTypes.broker || !changes.has(minIsrConfig)) return null;
   if (resourceName !== '') {
     return apiError('INVALID_CONFIG', `Broker-level ${minIsrConfig} cannot be altered while ELR is enabled.`);
   }
-  if (changes.get(minIsrConfig) !== null) return null;
+  if (changes.get(minIsrConfig) !== null || supportsUnsetMinIsr(image)) return null;
   return apiError('INVALID_CONFIG', `Cluster-level ${minIsrConfig} cannot be removed while ELR is enabled.`);
 }
 
@@ -214,7 +218,7 @@ function checkBrokerResource(
   }
   const scope = resourceName === '' ? 'cluster' : 'broker';
   for (const [name, value] of changes) {
-    if (name === clusterIdConfig || name === tierFolderConfig)
+    if (name === clusterIdConfig || name === tierFolderConfig || name === staticMinIsrConfig)
       return apiError('INVALID_REQUEST', `Unknown broker config name: ${name}`);
     // Always allow removal, so that values accepted by an older version can be cleaned up.
     const message = value === null ? null : validateBrokerConfigChange({ name, value, scope });

@@ -7,7 +7,11 @@
  */
 
 import { sometimes } from '@jackdaw/base';
-import type { AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponseDraft } from '@jackdaw/protocol';
+import {
+  fullReplicationFactor,
+  type AlterPartitionReassignmentsRequest,
+  type AlterPartitionReassignmentsResponseDraft,
+} from '@jackdaw/protocol';
 import { isAuditTopic } from '../audit-topic.ts';
 import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
@@ -79,8 +83,20 @@ function alterOne(
     const message = `The audit topic needs ${minimum} replicas, not ${replicas.length}. To use fewer, stop a broker first.`;
     if (replicas.length < minimum) return apiError('INVALID_REPLICATION_FACTOR', message);
   }
+  if (topic.growsWithCluster && choosesFewerReplicas(before, replicas)) stopGrowth(decision, topic.id);
   move(decision, moved, replicas);
   return noError;
+}
+
+function choosesFewerReplicas(before: PartitionRegistration, requested: readonly number[]): boolean {
+  return requested.length < Math.min(fullReplicationFactor, before.replicas.length - before.removingReplicas.length);
+}
+
+/** Keeps the balancer from adding the replicas again that an operator removes. */
+function stopGrowth(decision: Decision, topicId: string): void {
+  // A request lists a topic's partitions together, so an earlier record for this topic is the latest of its type.
+  if (decision.records.findLast((record) => record.type === 'topicGrowth')?.topicId === topicId) return;
+  decision.push({ type: 'topicGrowth', topicId, growsWithCluster: false });
 }
 
 export function move(decision: Decision, { topic, partitionId, before }: Moved, requested: readonly number[]): void {

@@ -1,15 +1,23 @@
 /**
- * The first records of a new cluster: feature levels, the cluster's id, the cluster-wide `min.insync.replicas` that
- * eligible leader replicas need (Kafka's `ActivationRecordsGenerator` and `maybeGenerateElrSafetyRecords`), and its first users.
+ * The first records of a new cluster: feature levels, the cluster's id, the controller's `min.insync.replicas`, on which all
+ * nodes must agree (Kafka's `ActivationRecordsGenerator` and `maybeGenerateElrSafetyRecords`), and its first users.
  * In a cluster of an earlier release, the first record raises `jackdaw.version` to the minimum.
  */
 
 import { buggify } from '@jackdaw/base';
-import { isBelowMinLevel, jackdawVersionFeature, kraftVersionFeature, minJackdawLevel, supportedFeatures } from '../features.ts';
+import { minIsrKey } from '@jackdaw/protocol';
+import {
+  isBelowMinLevel,
+  jackdawVersionFeature,
+  kraftVersionFeature,
+  minJackdawLevel,
+  supportedFeatures,
+  supportsUnsetMinIsr,
+} from '../features.ts';
 import type { MetadataImage } from '../image.ts';
-import { clusterIdConfig, configResourceTypes, type MetadataRecord } from '../records.ts';
-import { controllerConfigView } from './effective-config.ts';
+import { clusterIdConfig, configResourceTypes, type FeatureLevelRecord, type MetadataRecord } from '../records.ts';
 import type { ControllerContext } from './operation.ts';
+import { staticMinIsrRecord } from './store-min-isr.ts';
 import { missingTierRecords } from './tiers.ts';
 
 /** Returns a new controller's first records. An initialized cluster needs none, unless it has just been upgraded or restored. */
@@ -17,18 +25,22 @@ export function bootstrapRecords(image: MetadataImage, clusterId: string, contex
   if (image.clusterId !== null) return [...minLevelRecords(image), ...missingTierRecords(image, context)];
   // Simulates a cluster created by 0.1.0 whose feature level has not been raised yet.
   const isVotersFixed = buggify('controller: the voters of a new cluster stay those of the configuration');
-  const features = supportedFeatures.flatMap(({ name, maxSupportedVersion }): MetadataRecord[] => {
+  const features = supportedFeatures.flatMap(({ name, maxSupportedVersion }): FeatureLevelRecord[] => {
     const featureLevel = context.settings.initialFeatures?.get(name) ?? maxSupportedVersion;
     return featureLevel === 0 || (isVotersFixed && name === kraftVersionFeature)
       ? []
       : [{ type: 'featureLevel', name, featureLevel }];
   });
   const clusterWide = { resourceType: configResourceTypes.broker, resourceName: '' };
-  const minIsr = String(controllerConfigView(image, context).number('min.insync.replicas'));
+  const { staticConfig } = context.settings;
+  const levels = { features: new Map(features.map(({ name, featureLevel }) => [name, featureLevel])) };
+  const minIsr: MetadataRecord = supportsUnsetMinIsr(levels)
+    ? staticMinIsrRecord(staticConfig)
+    : { type: 'config', ...clusterWide, name: minIsrKey, value: String(Number(staticConfig.get(minIsrKey) ?? 1)) };
   return [
     ...features,
     { type: 'config', ...clusterWide, name: clusterIdConfig, value: clusterId },
-    { type: 'config', ...clusterWide, name: 'min.insync.replicas', value: minIsr },
+    minIsr,
     ...(context.settings.firstRecords ?? []),
   ];
 }

@@ -4,7 +4,13 @@
 
 import type { NodeId } from '@jackdaw/base';
 import type { Layout, LayoutTopic } from '../balance/layout.ts';
-import { brokerBalanceRole, layoutPartition, repairsAutomatically, replicaFactorKeys } from '../balance/layout-rules.ts';
+import {
+  brokerBalanceRole,
+  grownReplicationFactor,
+  layoutPartition,
+  repairsAutomatically,
+  targetReplicaCountOf,
+} from '../balance/layout-rules.ts';
 import type { ConfigView } from '../config/config-view.ts';
 import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
@@ -36,7 +42,7 @@ export function layoutOf(
   });
   const topics = layoutTopics([...image.topicsById.values()], {
     sizes,
-    targetReplicaCount: (topic) => (isRepairing ? configuredReplicas(topic, view) : 0),
+    targetReplicaCount: (topic) => targetReplicaCountOf(topic.name, grownReplicationFactor(topic, view), settings),
   });
   if (isRepairing) return { brokers, topics };
   // As in Kafka, leave replicas on unregistered brokers where they are.
@@ -71,7 +77,7 @@ export function hasWork(image: MetadataImage, { settings, view }: { settings: Ba
   if (!isRepairing && drain.size === 0) return false;
   const isLeft = (id: NodeId): boolean => drain.has(id) || (isRepairing && !image.brokers.has(id));
   for (const topic of image.topicsById.values()) {
-    const replicaCount = isRepairing ? Math.min(configuredReplicas(topic, view), image.brokers.size - drain.size) : 0;
+    const replicaCount = isRepairing ? Math.min(grownReplicationFactor(topic, view), image.brokers.size - drain.size) : 0;
     for (const { replicas } of topic.partitions.values())
       if (replicas.length < replicaCount || replicas.some(isLeft)) return true;
   }
@@ -84,9 +90,4 @@ function lostBrokers(image: MetadataImage): ReadonlySet<NodeId> {
     for (const { replicas } of topic.partitions.values()) for (const id of replicas) if (!image.brokers.has(id)) lost.add(id);
   }
   return lost;
-}
-
-function configuredReplicas(topic: TopicImage, view: ConfigView): number {
-  const key = replicaFactorKeys.get(topic.name);
-  return key === undefined ? 0 : view.number(key);
 }

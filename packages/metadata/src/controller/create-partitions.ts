@@ -15,6 +15,7 @@ import {
   tooManyPartitions,
   newPartitionRecord,
   placePartitions,
+  unsetReplicationFactor,
   type Assignments,
   type PlacementContext,
 } from './new-partitions.ts';
@@ -72,12 +73,17 @@ function extendTopic(
   }
   const partitionCount = requested.count - present;
   if (partitionCount > maxPartitionsPerRequest) return tooManyPartitions;
-  const replicationFactor = topic.partitions.get(0)?.replicas.length ?? 1;
+  const existingFactor = topic.partitions.get(0)?.replicas.length ?? 1;
+  const isFactorUnset = topic.growsWithCluster === true && requested.assignments === null;
+  // The existing partitions may still be waiting for the balancer to add their replicas.
+  const replicationFactor = isFactorUnset
+    ? Math.max(existingFactor, unsetReplicationFactor(image, context.view))
+    : existingFactor;
   const limitError = context.limits.addReplicas(partitionCount * replicationFactor);
   if (limitError !== null) return limitError;
   const chosen =
     requested.assignments === null
-      ? placePartitions(image, { partitionCount, replicationFactor }, context)
+      ? placePartitions(image, { partitionCount, replicationFactor, isFactorUnset }, context)
       : manualAssignments(image, requested.assignments, { partitionCount, replicationFactor, firstPartitionId: present });
   if (!chosen.ok) return chosen.error;
   const records = chosen.assignments.map((replicas, i) =>

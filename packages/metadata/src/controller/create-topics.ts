@@ -10,6 +10,7 @@ import type { CreateTopicsRequest, CreateTopicsResponseDraft } from '@jackdaw/pr
 import type { NodeId } from '@jackdaw/base';
 import type { ConfigView } from '../config/config-view.ts';
 import { describeConfigs } from '../config/describe-configs.ts';
+import { supportsTopicGrowth } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { configResourceTypes, type ConfigRecord, type MetadataRecord } from '../records.ts';
 import { hasCollisionChars, internalTopics, invalidTopicName, isInternalTopic, unifyCollisionChars } from '../topic-name.ts';
@@ -22,6 +23,7 @@ import {
   tooManyPartitions,
   newPartitionRecord,
   placePartitions,
+  unsetReplicationFactor,
   type Assignments,
 } from './new-partitions.ts';
 import { MetadataLimits } from './metadata-limits.ts';
@@ -46,7 +48,7 @@ export function createTopics(
     return decision.result(failedCreateTopics(tooManyPartitions, request));
   }
   const limits = new MetadataLimits(image, decision.view, context.settings);
-  const creation: Creation = { image, decision, context, limits, newNames: new Map(), created: [], common: null };
+  const creation: Creation = { image, decision, context, limits, newNames: new Map(), created: [], common: new Map() };
   const records: MetadataRecord[] = [];
   const topics: TopicResult[] = requested.map((topic) => {
     const created = createOne(creation, topic);
@@ -72,8 +74,8 @@ interface Creation {
   readonly created: string[];
   /** The new topic names that contain `.` or `_`, keyed by their normalized form, to detect collisions. */
   readonly newNames: Map<string, string>;
-  /** The cached config description for topics without overrides, which is the common case. */
-  common: DescribedConfigs | null;
+  /** The cached config description for topics without overrides, which is the common case, by replication factor. */
+  readonly common: Map<number, DescribedConfigs>;
 }
 
 type DescribedConfigs = NonNullable<TopicResult['configs']>;
@@ -108,6 +110,8 @@ function createOne(
     ...recordsOfNewTopicConfigs({ id: topicId, name: topic.name }, configs, context),
     ...tierRecordsOf(image, topicId, configsOf(topic), context),
   ];
+  if (isFactorUnset(topic, decision.view) && supportsTopicGrowth(image))
+    records.push({ type: 'topicGrowth', topicId, growsWithCluster: true });
   for (const [partitionId, replicas] of chosen.assignments.entries()) {
     records.push(newPartitionRecord(image, replicas, { topicId, partitionId }));
   }
@@ -122,8 +126,7 @@ function createOne(
     topicConfigErrorCode: 0,
     numPartitions: partitionCount,
     replicationFactor,
-    configs:
-      topic.configs.length > 0 ? describedConfigs(decision, topic) : (creation.common ??= describedConfigs(decision, topic)),
+    configs: describedConfigs(creation, topic, replicationFactor),
   };
   return { records, result };
 }
@@ -196,20 +199,37 @@ function automaticAssignments({ image, decision, context }: Creation, topic: Cre
     return { ok: false, error: apiError('INVALID_PARTITIONS', message) };
   }
   const partitionCount = topic.numPartitions === -1 ? decision.view.number('num.partitions') : topic.numPartitions;
-  const replicationFactor =
-    topic.replicationFactor === -1 ? decision.view.number('default.replication.factor') : topic.replicationFactor;
-  return placePartitions(image, { partitionCount, replicationFactor }, { ...context, view: decision.view });
+  const { view } = decision;
+  const replicationFactor = topic.replicationFactor === -1 ? defaultReplicationFactor(image, view) : topic.replicationFactor;
+  const spec = { partitionCount, replicationFactor, isFactorUnset: isFactorUnset(topic, view) };
+  return placePartitions(image, spec, { ...context, view });
 }
 
-function describedConfigs(decision: Decision, topic: CreatableTopic): DescribedConfigs {
-  const entries = describeConfigs({ type: 'topic', overrides: configsOf(topic) }, { view: decision.view });
-  return entries.map(({ name, value, readOnly, configSource, isSensitive }) => ({
+function defaultReplicationFactor(image: MetadataImage, view: ConfigView): number {
+  return view.isSet('default.replication.factor')
+    ? view.number('default.replication.factor')
+    : unsetReplicationFactor(image, view);
+}
+
+/** Whether neither the client nor the operator has chosen the topic's replication factor. */
+function isFactorUnset({ replicationFactor, assignments }: CreatableTopic, view: ConfigView): boolean {
+  return replicationFactor === -1 && assignments.length === 0 && !view.isSet('default.replication.factor');
+}
+
+function describedConfigs({ decision, common }: Creation, topic: CreatableTopic, replicaCount: number): DescribedConfigs {
+  const isCommon = topic.configs.length === 0;
+  const cached = isCommon ? common.get(replicaCount) : undefined;
+  if (cached !== undefined) return cached;
+  const entries = describeConfigs({ type: 'topic', overrides: configsOf(topic) }, { view: decision.view, replicaCount });
+  const described = entries.map(({ name, value, readOnly, configSource, isSensitive }) => ({
     name,
     value,
     readOnly,
     configSource,
     isSensitive,
   }));
+  if (isCommon) common.set(replicaCount, described);
+  return described;
 }
 
 /** Separates the topics that appear once, in request order, from the duplicated names. */

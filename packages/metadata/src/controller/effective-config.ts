@@ -5,7 +5,9 @@
  * A view is valid for one decision, during which the image does not change.
  */
 
+import type { MinIsrSetting } from '@jackdaw/protocol';
 import { ConfigView } from '../config/config-view.ts';
+import { minIsrSettingOf } from '../config/min-isr.ts';
 import { effectiveTopicConfigText } from '../config/topic-config.ts';
 import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
@@ -27,15 +29,15 @@ export function controllerConfigView(
 
 /** The topic configs that affect leader elections. */
 export interface ElectionConfig {
-  /** `min.insync.replicas` as configured: a partition may have fewer replicas (`effectiveMinIsr`). */
-  readonly minIsr: number;
+  /** `min.insync.replicas` as configured. `effectiveMinIsr` gives a partition's minimum. */
+  readonly minIsr: MinIsrSetting;
   readonly uncleanElection: boolean;
 }
 
 export function electionConfigOf(image: MetadataImage, topic: TopicImage, view: ConfigView): ElectionConfig {
   const overrides = image.overridesOf(configResourceTypes.topic, topic.name);
   return {
-    minIsr: Number(effectiveTopicConfigText('min.insync.replicas', overrides, view)),
+    minIsr: minIsrSettingOf(overrides, view),
     uncleanElection: effectiveTopicConfigText('unclean.leader.election.enable', overrides, view) === 'true',
   };
 }

@@ -6,6 +6,7 @@
  */
 
 import { limitTable, type NodeId } from '@jackdaw/base';
+import { fullReplicationFactor } from '@jackdaw/protocol';
 import type { ConfigView } from '../config/config-view.ts';
 import { reliesOnZooKeeper, zooKeeperWarning } from '../config/zookeeper.ts';
 import type { MetadataImage } from '../image.ts';
@@ -31,8 +32,18 @@ export interface PlacementContext extends ControllerContext {
   readonly view: ConfigView;
 }
 
+export interface NewPartitionsSpec extends PlacementSpec {
+  /** True if no one chose the factor. A broker that is shutting down may then get replicas, as one that is down may. */
+  readonly isFactorUnset?: boolean;
+}
+
+/** Returns a topic's replication factor if nothing sets one. Brokers that are down count, so a restart does not lower it. */
+export function unsetReplicationFactor(image: MetadataImage, view: ConfigView): number {
+  return Math.max(1, Math.min(fullReplicationFactor, openBrokers(image, view).length));
+}
+
 /** Chooses the replicas for new partitions automatically. */
-export function placePartitions(image: MetadataImage, spec: PlacementSpec, context: PlacementContext): Assignments {
+export function placePartitions(image: MetadataImage, spec: NewPartitionsSpec, context: PlacementContext): Assignments {
   const unable = (reason: string): Assignments => ({
     ok: false,
     error: apiError(
@@ -40,7 +51,7 @@ export function placePartitions(image: MetadataImage, spec: PlacementSpec, conte
       `Unable to replicate the partition ${spec.replicationFactor} time(s): ${reason}`,
     ),
   });
-  const placement = placeReplicas(spec, usableBrokers(image, context), context.prng);
+  const placement = placeReplicas(spec, usableBrokers(image, spec, context), context.prng);
   if (!placement.ok) {
     const lacksVoters =
       spec.replicationFactor > 1 && image.brokers.size === 1 && reliesOnZooKeeper(context.view.layers.staticBroker);
@@ -107,12 +118,18 @@ export function newPartitionRecord(
   });
 }
 
-/** Returns the brokers that can receive new replicas: those not stopping, draining or fully cordoned. */
-function usableBrokers(image: MetadataImage, context: PlacementContext): UsableBroker[] {
-  const drained = idsIn(context.view, drainKey);
-  const usable = [...image.brokers.values()].filter(
-    (broker) => !drained.has(broker.brokerId) && takesNewReplicas(broker, context),
-  );
+/** Returns the registered brokers that are neither draining nor fully cordoned. */
+function openBrokers(image: MetadataImage, view: ConfigView): BrokerRegistration[] {
+  const drained = idsIn(view, drainKey);
+  return [...image.brokers.values()].filter((broker) => !drained.has(broker.brokerId) && hasOpenDirectory(broker));
+}
+
+/** Returns the brokers that can receive new replicas. */
+function usableBrokers(image: MetadataImage, spec: NewPartitionsSpec, context: PlacementContext): UsableBroker[] {
+  const open = openBrokers(image, context.view);
+  let usable = open.filter((broker) => takesNewReplicas(broker, context));
+  if (spec.isFactorUnset === true && usable.length < spec.replicationFactor)
+    usable = open.map((broker) => (takesNewReplicas(broker, context) ? broker : { ...broker, fenced: true }));
   if (!usable.some(({ brokerId }) => image.isAdmittedBroker(brokerId))) return usable;
   // Like a fenced broker, a sidelined one gets a replica only if the replication factor requires it.
   return usable.map((broker) => (broker.sideline === null ? broker : { ...broker, fenced: true }));

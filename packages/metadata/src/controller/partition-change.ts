@@ -9,6 +9,7 @@
 
 import { sometimes } from '@jackdaw/base';
 import type { NodeId } from '@jackdaw/base';
+import { minIsrFor, type MinIsrSetting } from '@jackdaw/protocol';
 import { directoryIds, effectiveMinIsr, type PartitionRegistration } from '../partition-registration.ts';
 import {
   leaderRecovering,
@@ -49,7 +50,7 @@ export interface PartitionChangeInput {
    */
   readonly compareLogs?: (candidate: NodeId, isEligible: boolean) => NodeId;
   /** The topic's `min.insync.replicas`. While the ISR is smaller than this, replicas that leave it join the ELR. */
-  readonly minIsr: number;
+  readonly minIsr: MinIsrSetting;
   readonly elrEnabled: boolean;
   readonly election?: ElectionPolicy;
   /** The target ISR. This and the following fields keep their current values if omitted. */
@@ -127,7 +128,7 @@ function completeReassignment(target: Target, { minIsr, registration, mayLead, i
   if (target.removing.length > 0 && (isr.length === 0 || replicas.length === 0)) return;
   if (!containsAll(isr, target.adding)) return;
   const withoutMove = target.isr.filter((id) => !target.adding.includes(id)).length;
-  if (isr.length < Math.min(Math.max(minIsr, withoutMove), replicas.length)) return;
+  if (isr.length < Math.min(Math.max(minIsrFor(minIsr, replicas.length), withoutMove), replicas.length)) return;
   const { leader } = registration;
   const removesWorkingLeader = target.removing.includes(leader) && target.isr.includes(leader) && mayLead(leader);
   if (removesWorkingLeader && isFarBehind !== undefined && isr.every(isFarBehind)) return;

@@ -6,7 +6,7 @@ import { ApiKey, ErrorCode, type AlterPartitionResponse, type CreateTopicsRespon
 import { decodeRecordBatch } from '../../src/index.ts';
 import { contentsOf, creatableTopic, TestController, testUuid } from '../fixtures.ts';
 
-test('a new cluster starts with feature levels, its id and a cluster-wide min ISR, once', () => {
+test('a new cluster starts with feature levels, its id and the controller’s min ISR, once', () => {
   const cluster = new TestController({ staticConfig: new Map([['min.insync.replicas', '2']]) });
   assert.equal(cluster.bootstrap().entries.length, 1);
   assert.equal(cluster.bootstrap().entries.length, 0);
@@ -24,7 +24,7 @@ test('a new cluster starts with feature levels, its id and a cluster-wide min IS
       ['jackdaw.version', 8],
     ],
   );
-  assert.equal(cluster.committed.overridesOf(4, '').get('min.insync.replicas'), '2');
+  assert.equal(cluster.committed.overridesOf(4, '').get('jackdaw.static.min.insync.replicas'), '2');
 });
 
 test('requests see the effects of earlier uncommitted requests', () => {

@@ -107,6 +107,7 @@ export * from './own-share-records.ts';
 export * from './own-share-locks.ts';
 export * from './own-sidelining.ts';
 export * from './own-tiers.ts';
+export * from './own-topic-growth.ts';
 export * from './own-topic-usage.ts';
 export * from './own-validate-deletion.ts';
 export * from './consumer-group-records.ts';

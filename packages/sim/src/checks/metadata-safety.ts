@@ -21,6 +21,7 @@ import {
   MetadataDelta,
   MetadataImage,
 } from '@jackdaw/metadata';
+import type { MinIsrSetting } from '@jackdaw/protocol';
 import type { PartitionChange, PartitionRegistration } from '@jackdaw/metadata';
 import type { Entry } from '@jackdaw/raft';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
@@ -186,7 +187,12 @@ export class MetadataSafety implements Family {
     } else {
       expectEpochs(ghost, after);
       const configured = this.#configuredMinIsr(live.cluster, topicName);
-      const change = { name: ghost.name, before: ghost.registration, after, minIsr: configured };
+      const change = {
+        name: ghost.name,
+        before: ghost.registration,
+        after,
+        minIsr: configured === 'unset' ? minIsr : configured,
+      };
       expectMove(change);
       if (step.isVerdict) expectSafeVerdict(change, this.image.brokers);
       if (after.leader >= 0 && after.leader !== ghost.registration.leader) this.#onElected(ghost, after, step);
@@ -245,8 +251,9 @@ export class MetadataSafety implements Family {
     return effectiveMinIsr(this.#configuredMinIsr(cluster, topicName), registration);
   }
 
-  #configuredMinIsr(cluster: SimCluster, topicName: string): number {
-    return Number(this.#configOf(cluster, topicName, 'min.insync.replicas') ?? '1');
+  #configuredMinIsr(cluster: SimCluster, topicName: string): MinIsrSetting {
+    const text = this.#configOf(cluster, topicName, 'min.insync.replicas');
+    return text === undefined ? 'unset' : Number(text);
   }
 
   /** Returns a topic's effective config value: its override, or else the broker setting. Undefined if it is not set. */

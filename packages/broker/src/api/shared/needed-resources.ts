@@ -14,9 +14,8 @@ import {
   type ApiError,
   type MetadataImage,
 } from '@jackdaw/metadata';
-import { deadLetterTopicKey, internalTopics, queueNames, redriveLogOf } from '@jackdaw/protocol';
+import { deadLetterTopicKey, internalTopics, queueNames, redriveLogOf, schemasTopic } from '@jackdaw/protocol';
 import { isDeadLetterTopic } from '../../features/delivery/dead-letter-target.ts';
-import { schemasTopic } from '../../features/registry/schema-topic.ts';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
 import type { AlteredResource } from './config-alterations.ts';
 import { leaderOffsetKey, leaderOffsetsOf } from './leader-offsets.ts';

@@ -17,7 +17,15 @@ import {
   tooManyPartitions,
 } from '@jackdaw/metadata';
 import type { CoordinatorTopic, MetadataImage, NumberKey } from '@jackdaw/metadata';
-import { auditTopic, defaultDeadLetterTopic, ErrorCode, errorName, type CreateTopicsRequestDraft } from '@jackdaw/protocol';
+import {
+  auditTopic,
+  defaultDeadLetterTopic,
+  ErrorCode,
+  errorName,
+  fullReplicationFactor,
+  minIsrKey,
+  type CreateTopicsRequestDraft,
+} from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
 import { controllerApis } from '../../core/quorum/controller-apis.ts';
@@ -238,8 +246,8 @@ function newInternalTopic(broker: TopicCreator, coordinator: CoordinatorTopic, e
 }
 
 /**
- * Returns `min.insync.replicas` for a coordinator's topic, capped at its replication factor. If that factor was reduced to fit a
- * small cluster, the cap is one lower (but at least 1), so that one replica may be offline.
+ * Returns `min.insync.replicas` for a coordinator's topic. If the topic's factor was reduced to fit a small cluster, the usual 2
+ * is left unset. One of two replicas may then be offline, and the minimum becomes 2 when the topic has grown to three.
  */
 function minIsrOf(
   { minIsr }: CoordinatorTopic['settings'],
@@ -250,6 +258,7 @@ function minIsrOf(
   }: { replicationFactor: number; configuredFactor: number; view: BrokerConfig['view'] },
 ): { name: string; value: string }[] {
   if (minIsr === undefined) return [];
-  const maxFactor = replicationFactor < configuredFactor ? Math.max(1, replicationFactor - 1) : replicationFactor;
-  return [{ name: 'min.insync.replicas', value: String(Math.min(view.number(minIsr), maxFactor)) }];
+  const value = Math.min(view.number(minIsr), configuredFactor);
+  const isLeftUnset = replicationFactor < configuredFactor && replicationFactor < fullReplicationFactor && value === 2;
+  return isLeftUnset ? [] : [{ name: minIsrKey, value: String(value) }];
 }

@@ -6,7 +6,7 @@
  * epoch, following exactly one leader, or doing neither.
  */
 import { assert, sometimes } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, type MinIsrSetting } from '@jackdaw/protocol';
 import type { Clock, Offset, Timers } from '@jackdaw/base';
 import { appendReplicated, isTransientError, StorageError } from '@jackdaw/log';
 import type { LogDirectory, PartitionLog } from '@jackdaw/log';
@@ -31,7 +31,7 @@ export interface ReplicaManagerOptions extends ReplicaLogsOptions {
   /** Returns the topic's delivery delay, or 0 if it has none. */
   readonly deliveryDelayMs: (topicName: string) => number;
   readonly isMirrored: (topicName: string) => boolean;
-  readonly minInsyncReplicas: (topicName: string) => number;
+  readonly minInsyncReplicas: (topicName: string) => MinIsrSetting;
   readonly replicaLagTimeMaxMs: () => number;
   readonly haveReassignmentsPriority?: () => boolean;
   /** False while this broker has lost, or may have lost, its cluster membership. */

@@ -7,9 +7,8 @@
  */
 import type { Timer } from '@jackdaw/base';
 import { internalTopics } from '@jackdaw/metadata';
-import { cutSteps, type CutBackupResponse } from '@jackdaw/protocol';
+import { cutSteps, schemasTopic, type CutBackupResponse } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
-import { schemasTopic } from '../registry/schema-topic.ts';
 import type { Partition } from '../../core/replica/partition.ts';
 import type { CommitHold } from '../../core/transactions/marker-sender.ts';
 import type { BackupBroker } from './backup-broker.ts';

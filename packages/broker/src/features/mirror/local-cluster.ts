@@ -67,15 +67,13 @@ export class LocalCluster implements TargetCluster {
   }
 
   async createTopics(topics: readonly NewMirroredTopic[]): Promise<ReadonlyMap<string, string>> {
-    const { config, image } = this.#broker;
-    const usual = config.view.number('default.replication.factor');
-    const brokers = image().brokers.size;
+    const factors = await this.#replicationFactorsOf(topics);
     const request = {
-      topics: topics.map(({ name, partitions: numPartitions, replicas, settings, ...source }) => ({
+      topics: topics.map(({ name, partitions: numPartitions, replicas: _replicas, settings, ...source }, i) => ({
         name,
         numPartitions,
         assignments: [],
-        replicationFactor: Math.min(Math.max(usual, replicas), brokers),
+        replicationFactor: factors[i] ?? -1,
         configs: [...settings, ...mirrorTopicConfigs({ ...source, state: 'mirroring' })].map(([key, value]) => ({
           name: key,
           value,
@@ -89,6 +87,25 @@ export class LocalCluster implements TargetCluster {
     // unrelated topic, the mirror's next sync reports the conflict.
     const failed = results.filter(({ errorCode }) => errorCode !== 0 && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS);
     return new Map(failed.map(({ name, errorCode, errorMessage }) => [name, errorMessage ?? errorName(errorCode)]));
+  }
+
+  /** A copy gets the default factor, as −1, unless the source's is higher. It never needs more brokers than there are. */
+  async #replicationFactorsOf(topics: readonly NewMirroredTopic[]): Promise<number[]> {
+    const { config, image } = this.#broker;
+    const brokers = image().brokers.size;
+    if (config.view.isSet('default.replication.factor')) {
+      const configured = config.view.number('default.replication.factor');
+      return topics.map(({ replicas }) => Math.min(Math.max(configured, replicas), brokers));
+    }
+    // Only the controller knows its default.
+    const probes = topics.map(({ name }) => ({ name, numPartitions: 1, replicationFactor: -1, assignments: [], configs: [] }));
+    const request = { topics: probes, timeoutMs, validateOnly: true };
+    const { topics: results } = await this.#controller.call(controllerApis.createTopics, request, timeoutMs);
+    const defaults = new Map(results.map(({ name, replicationFactor }) => [name, replicationFactor]));
+    return topics.map(({ name, replicas }) => {
+      const needed = Math.min(replicas, brokers);
+      return (defaults.get(name) ?? -1) >= needed ? -1 : needed;
+    });
   }
 
   async addPartitions(name: string, count: number): Promise<void> {

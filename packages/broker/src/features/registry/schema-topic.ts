@@ -7,7 +7,10 @@ import {
   encodeBatch,
   ErrorCode,
   errorName,
+  fullReplicationFactor,
   isError,
+  minIsrKey,
+  schemasTopic,
   type CreateTopicsRequestDraft,
   type ReadSchemaLogResponseDraft,
 } from '@jackdaw/protocol';
@@ -16,8 +19,6 @@ import type { Partition } from '../../core/replica/partition.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
 import { readOnlyText, type TopicConfigs } from '../../core/replica/topic-configs.ts';
 import { findLeaderPartition, type LeaderPartition } from '../../core/replica/topic-lookup.ts';
-
-export const schemasTopic = '_schemas';
 
 type NewTopic = CreateTopicsRequestDraft['topics'][number];
 
@@ -47,7 +48,6 @@ const commitWaitMs = 5_000;
  * end of the topic anyway.
  */
 const minBacklogRecords = 1_000;
-const targetReplicationFactor = 3;
 
 export class SchemaTopic {
   readonly #options: SchemaTopicOptions;
@@ -83,7 +83,7 @@ export class SchemaTopic {
   /** Creates the topic with up to three replicas. Resolves with the reason if that fails. */
   create(): Promise<string | null> {
     const { expectedBrokers, createTopic } = this.#options;
-    const replicationFactor = Math.min(targetReplicationFactor, expectedBrokers());
+    const replicationFactor = Math.min(fullReplicationFactor, expectedBrokers());
     return createTopic({
       name: schemasTopic,
       numPartitions: 1,
@@ -91,7 +91,8 @@ export class SchemaTopic {
       assignments: [],
       configs: [
         { name: 'cleanup.policy', value: 'compact' },
-        { name: 'min.insync.replicas', value: String(Math.max(1, replicationFactor - 1)) },
+        // A smaller topic keeps the default, which rises when the topic grows.
+        ...(replicationFactor === fullReplicationFactor ? [{ name: minIsrKey, value: '2' }] : []),
       ],
     });
   }

@@ -5,13 +5,12 @@
  */
 import { ownerOf } from '@jackdaw/http';
 import type { AuditedWrite, Caller, RegistryPermission } from '@jackdaw/registry';
-import { clusterResourceName, type AclOperationName } from '@jackdaw/protocol';
+import { clusterResourceName, schemasTopic, type AclOperationName } from '@jackdaw/protocol';
 import type { AccessControl } from '../../core/security/access-control.ts';
 import { to, type AccessGuard, type AclAction } from '../../core/security/access-guard.ts';
 import { actorOf, type AuditEntry } from '../../core/security/audit-entry.ts';
 import type { AuditTrail } from '../../core/security/audit-trail.ts';
 import type { Principal } from '../../core/security/principal.ts';
-import { schemasTopic } from './schema-topic.ts';
 
 /** The ACL operations that grant each permission; any one suffices. WRITE grants `read`, because producers look up schema ids. */
 const operations: Readonly<Record<RegistryPermission, readonly [AclOperationName, ...AclOperationName[]]>> = {

@@ -1,8 +1,7 @@
 /** Finds the uses of topics that last without any Produce or Fetch request, and must therefore be sampled. */
 import type { GroupShard, GroupView } from '@jackdaw/coordinator';
 import { isAuditTopic, internalTopics, type MetadataImage } from '@jackdaw/metadata';
-import { auditTopic } from '@jackdaw/protocol';
-import { schemasTopic } from '../registry/schema-topic.ts';
+import { auditTopic, schemasTopic } from '@jackdaw/protocol';
 import { namedUser, type TopicUser } from './topic-user.ts';
 
 export interface StandingUseSources {

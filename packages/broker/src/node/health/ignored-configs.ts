@@ -7,6 +7,7 @@ import type { NodeReport } from '@jackdaw/client';
 import {
   configKey,
   configResourceTypes,
+  staticMinIsrConfig,
   validateBrokerConfigChange,
   validateGroupConfig,
   validateTopicConfig,
@@ -79,6 +80,7 @@ export class IgnoredConfigs {
 function validate({ resourceType, resourceName }: ConfigResource, name: string, value: string): string | null {
   switch (resourceType) {
     case configResourceTypes.broker:
+      if (name === staticMinIsrConfig) return null;
       return validateBrokerConfigChange({ name, value, scope: resourceName === '' ? 'cluster' : 'broker' });
     case configResourceTypes.topic:
       return validateTopicConfig(name, value);

@@ -17,6 +17,7 @@ import {
   votersThatSpareOne,
   type MetadataImage,
 } from '@jackdaw/metadata';
+import type { MinIsrSetting } from '@jackdaw/protocol';
 import type { HealthReport } from '../../web/observability/admin-server.ts';
 
 export interface SettledInput {
@@ -24,7 +25,7 @@ export interface SettledInput {
   readonly ready: HealthReport;
   readonly survey: HealthSurvey;
   readonly image: MetadataImage;
-  readonly minIsrOf: (topicName: string) => number;
+  readonly minIsrOf: (topicName: string) => MinIsrSetting;
   readonly voterIds: readonly NodeId[];
   /** The voters with a replaced disk that do not count yet. `voterIds` may omit them. */
   readonly replacedVoterIds: readonly NodeId[];

@@ -45,8 +45,10 @@ export function failureRiskFamily({ core, monitor }: HealthParts): Family {
   const risks = core.controllerDriver.isActive ? monitor.failureRisks : [];
   const labelSets = risks.flatMap(({ domain, names, effect }) => names.map((name) => ({ domain, name, effect })));
   const distinct = new Map(labelSets.map((labels) => [Object.values(labels).join(), labels]));
-  return gauge('jackdaw_health_failure_risk', 'A machine or rack whose loss would end the quorum or stop writes', () =>
-    [...distinct.values()].map((labels) => ({ labels, value: 1 })),
+  return gauge(
+    'jackdaw_health_failure_risk',
+    'A machine, rack or disk whose loss would end the quorum, stop writes or lose records',
+    () => [...distinct.values()].map((labels) => ({ labels, value: 1 })),
   );
 }
 

@@ -41,12 +41,12 @@ const leaderOnly: readonly Row[] = [
   [
     'kafka_cluster_partition_underminisr',
     'Whether the ISR is below min.insync.replicas',
-    (replica, { topicConfigs }) => Number(inSyncCountOf(replica) < topicConfigs.of(replica.topicName).minInsyncReplicas),
+    (replica, services) => Number(inSyncCountOf(replica) < minIsrOf(replica, services)),
   ],
   [
     'kafka_cluster_partition_atminisr',
     'Whether the ISR is exactly min.insync.replicas',
-    (replica, { topicConfigs }) => Number(inSyncCountOf(replica) === topicConfigs.of(replica.topicName).minInsyncReplicas),
+    (replica, services) => Number(inSyncCountOf(replica) === minIsrOf(replica, services)),
   ],
   [
     'kafka_cluster_partition_laststableoffsetlag',
@@ -144,6 +144,11 @@ function knownStartOf({ bounds }: Partition): number | null {
 /** Excludes the replicas that a reassignment is adding. */
 function replicaCountOf({ desired: { state } }: Partition): number {
   return state.replicas.length - (state.adding?.length ?? 0);
+}
+
+function minIsrOf({ topicName, leader }: Partition, { topicConfigs }: BrokerServices): number {
+  const setting = topicConfigs.of(topicName).minInsyncReplicas;
+  return setting === 'unset' ? (leader?.effectiveMinIsr ?? 1) : setting;
 }
 
 function inSyncCountOf({ leader, desired }: Partition): number {

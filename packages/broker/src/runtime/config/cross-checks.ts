@@ -137,18 +137,19 @@ function warnAboutReplication(view: ConfigView, network: NetworkConfig, diagnost
       diagnostics.warn(`${name}=${view.number(name)} is capped at ${max}: followers never receive more at once`);
     }
   }
-  if (voters > 0 && factor > voters) {
+  if (view.isSet('default.replication.factor') && voters > 0 && factor > voters) {
     diagnostics.warn(
       `default.replication.factor=${factor} exceeds the ${voters} broker(s) in controller.quorum.voters: topics can be ` +
         'created only while that many brokers are registered',
     );
   }
+  if (!view.isSet('min.insync.replicas')) return;
   // A broker without the key uses the controller's replication factor, which is not known here.
   if (!view.isSet('default.replication.factor') && !view.list('process.roles').includes('controller')) return;
   if (minIsr > factor) {
     diagnostics.warn(
       `min.insync.replicas=${minIsr} exceeds default.replication.factor=${factor}: writes with acks=all to such topics ` +
-        'always fail',
+        'fail when any replica is down',
     );
   } else if (minIsr === factor && factor > 1) {
     diagnostics.warn(

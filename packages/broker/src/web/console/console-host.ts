@@ -15,7 +15,7 @@ import {
   effectiveTopicConfigText,
   hasOpenDirectory,
   queueOfTopic,
-  replicaFactorKeys,
+  grownReplicationFactor,
   topicConfigKeys,
   reliesOnZooKeeper,
   zooKeeperWarning,
@@ -119,7 +119,9 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
     draining: () => view.list('jackdaw.balance.drain').map(Number),
     balancer: () => ({
       ...balanceSettings(view),
-      replicaFactors: new Map(Array.from(replicaFactorKeys, ([topic, key]) => [topic, view.number(key)])),
+      replicaFactors: new Map(
+        Array.from(services.image().topicsById.values(), (topic) => [topic.name, grownReplicationFactor(topic, view)]),
+      ),
       brokers: Array.from(services.image().brokers.values(), (broker) => {
         const { brokerId: nodeId, rack, machine, instance, fenced: isFenced } = broker;
         return { nodeId, rack, machine, instance, isFenced, isCordoned: !hasOpenDirectory(broker) };

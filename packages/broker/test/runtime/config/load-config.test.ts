@@ -426,7 +426,7 @@ test('min.insync.replicas is not compared with a replication factor that only th
   const broker = { 'process.roles': 'broker', 'controller.quorum.bootstrap.servers': 'a:1', 'min.insync.replicas': '2' };
   assert.doesNotMatch(warningsOf(broker), /exceeds default/);
   assert.match(warningsOf({ ...broker, 'default.replication.factor': '1' }), /exceeds default/);
-  assert.match(warningsOf({ 'min.insync.replicas': '2' }), /exceeds default/);
+  assert.match(warningsOf({ 'min.insync.replicas': '4' }), /exceeds default/);
 });
 
 test('a quorum includes this node if and only if it is a controller', () => {
@@ -501,7 +501,8 @@ test('inconsistent values are rejected', () => {
 
 test('each risky setting causes a warning', () => {
   assert.match(warningsOf({ 'default.replication.factor': '3' }), /exceeds the 1 broker/);
-  assert.match(warningsOf({ 'min.insync.replicas': '2' }), /always fail/);
+  assert.match(warningsOf({ 'min.insync.replicas': '2', 'default.replication.factor': '1' }), /fail when any replica is down/);
+  assert.doesNotMatch(warningsOf({ 'min.insync.replicas': '2' }), /replication.factor/);
   assert.match(warningsOf({ 'jackdaw.durability': 'page-cache' }), /power failure/);
   assert.match(warningsOf({ 'unclean.leader.election.enable': 'true' }), /losing acknowledged records/);
   assert.match(warningsOf({ 'broker.heartbeat.interval.ms': '6000' }), /one late heartbeat/);

@@ -14,7 +14,7 @@ import { duration, expectNames, flag } from '../../input/options.ts';
 import { parseInteger } from '../../input/quantities.ts';
 import { planListing } from '../../moves/listing.ts';
 import { brokersText } from '../../moves/obstacles.ts';
-import { minIsrByTopic } from '../topic/list.ts';
+import { minIsrByTopic } from '../../min-isr.ts';
 
 const defaultIntervalMs = 1_000;
 

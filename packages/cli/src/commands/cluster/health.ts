@@ -2,8 +2,9 @@
  * `jackdaw cluster health`: reports whether the cluster is healthy, with details.
  *
  * A cluster is healthy if the shared health rules find nothing worse than a warning. This command adds warnings of its own: a
- * quorum that cannot lose a voter, a machine or rack that the cluster cannot lose, replicas or voters that needlessly share a
- * machine, and a limit that is nearly reached. With `--exit-code`, an unhealthy cluster makes the command fail.
+ * quorum that cannot lose a voter, a machine or rack that the cluster cannot lose, topics with a single replica, replicas or
+ * voters that needlessly share a machine, and a limit that is nearly reached. With `--exit-code`, an unhealthy cluster makes the
+ * command fail.
  *
  * Stuck schedules and the problems of mirrors and backups are reported but do not make the cluster unhealthy, so that no client's
  * record, other cluster or object store can stop a rolling restart.
@@ -58,6 +59,7 @@ import { sheetLines, type Sheet } from '../../output/output.ts';
 import type { Tone } from '../../output/style.ts';
 import { renderFacts } from '../../output/table.ts';
 import { watch } from '../../output/watch.ts';
+import { findSingleCopyTopics, singleCopyWarnings, type SingleCopyTopic } from '../../single-copies.ts';
 
 interface Health {
   readonly healthy: boolean;
@@ -106,8 +108,10 @@ interface Health {
   readonly replicasSharingMachine: readonly string[];
   /** The machines with several voters, if another machine has none. */
   readonly votersSharingMachine: readonly VotersOnMachine[];
-  /** The machines and racks whose loss would end the quorum or stop writes, unless that risk has been accepted. */
+  /** The machines, racks and disks that the cluster cannot lose, unless that risk has been accepted. */
   readonly failureRisks: readonly FailureRisk[];
+  /** The topics behind the `disk` risk. */
+  readonly singleCopyTopics: readonly SingleCopyTopic[];
   /** Risks that cause no harm now but would after the next failure, or with more load. */
   readonly warnings: readonly string[];
 }
@@ -166,10 +170,11 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
   );
   const settings = await readSettings(cluster);
   const voters = quorum?.voters.map(({ replicaId }) => replicaId) ?? [];
+  const closed = closedBrokers(storage, settings);
   const replicasSharingMachine = partitionsSharingMachines(
     partitions.map(({ name, targetReplicas }) => ({ name, replicas: targetReplicas })),
     described.brokers,
-    closedBrokers(storage, settings),
+    closed,
   );
   const votersSharingMachine = quorum === null ? [] : votersSharingMachines(quorum, described.brokers);
   const accepted = [...settings.values()]
@@ -179,6 +184,8 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
   for (const { name, targetReplicas, minInsyncReplicas } of partitions)
     domains.addPartition(targetReplicas, minInsyncReplicas, name);
   const failureRisks = domains.risks;
+  const open = described.brokers.filter(({ nodeId }) => !closed.has(nodeId));
+  const singleCopyTopics = accepted.includes('disk') ? [] : findSingleCopyTopics(partitions, open);
   const risk = quorumRisk(voters, new Set([...voters, ...described.brokers.map(({ nodeId }) => nodeId)]).size);
   const nearLimits = await findNearLimits(cluster, brokers).catch(() => null);
   const [stuckSchedules, overdueQueues] = await Promise.all([
@@ -214,12 +221,14 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
     replicasSharingMachine,
     votersSharingMachine,
     failureRisks,
+    singleCopyTopics,
     warnings: [
       ...(risk === null ? [] : [risk]),
       ...(described.brokers.length === 1 && [...settings.values()].some(reliesOnZooKeeper) ? [zooKeeperWarning] : []),
       ...deploymentWarnings(settings),
       ...(accepted.includes('machine') ? [] : sharedMachineWarnings(replicasSharingMachine, votersSharingMachine)),
-      ...failureRisks.map(failureRiskText),
+      ...failureRisks.filter(({ domain }) => domain !== 'disk').map(failureRiskText),
+      ...singleCopyWarnings(singleCopyTopics),
       ...(nearLimits ?? []).map(nearLimitWarning),
       ...overdueQueues.map(overdueQueueWarning),
       ...findings.filter(({ kind }) => kind === 'low_disk').map(findingText),

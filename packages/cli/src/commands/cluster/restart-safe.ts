@@ -29,6 +29,7 @@ import {
   type RestartVerdict,
   type SyncedPartition,
 } from '@jackdaw/metadata';
+import { minIsrFor } from '@jackdaw/protocol';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { surveyCluster, type ClusterSurvey } from '../../cluster-survey.ts';
 import { defineCommand } from '../../command.ts';
@@ -39,7 +40,7 @@ import { parseInteger } from '../../input/quantities.ts';
 import { addingReplicasOf, missingReplicas } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 import { brokersText } from '../../moves/obstacles.ts';
-import { minIsrByTopic } from '../topic/list.ts';
+import { minIsrByTopic } from '../../min-isr.ts';
 
 interface Verdict {
   readonly safe: boolean;
@@ -249,7 +250,7 @@ async function syncedPartitions(cluster: Cluster): Promise<NamedPartition[]> {
       // Count all replicas except those that a reassignment is still adding.
       const replicas = [...one.isr, ...missingReplicas(name, one, arriving)];
       const replicaCount = replicas.length;
-      const minIsr = Math.max(1, Math.min(minima.get(name) ?? 1, replicaCount));
+      const minIsr = minIsrFor(minima.get(name) ?? 1, replicaCount);
       return { name: `${name}-${one.partition}`, replicas, replicaCount, isr: one.isr, minIsr };
     }),
   );

@@ -21,7 +21,7 @@ import { text } from '../../input/options.ts';
 import { parseInteger } from '../../input/quantities.ts';
 import { withProgress } from '../../output/progress.ts';
 import { dropVoter, makeVoter } from '../../quorum/change-voters.ts';
-import { minIsrByTopic } from '../topic/list.ts';
+import { minIsrByTopic } from '../../min-isr.ts';
 
 const toAdd = 'add a broker with `jackdaw dev add`';
 

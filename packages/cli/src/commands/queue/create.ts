@@ -29,10 +29,14 @@ export const command = defineCommand({
         alias: 'p',
       })
       .option('replication-factor', {
-        ...integer('replication-factor', 'The replication factor; default 3, or all brokers if there are fewer', {
-          min: 1,
-          max: 32_767,
-        }),
+        ...integer(
+          'replication-factor',
+          'The replication factor; default 3 or the number of brokers, or default.replication.factor if set',
+          {
+            min: 1,
+            max: 32_767,
+          },
+        ),
         alias: 'r',
       })
       .options(settingOptions)

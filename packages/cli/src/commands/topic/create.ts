@@ -18,10 +18,14 @@ export const command = defineCommand({
         alias: 'p',
       })
       .option('replication-factor', {
-        ...integer('replication-factor', 'The replication factor; default the broker’s default.replication.factor', {
-          min: 1,
-          max: 32_767,
-        }),
+        ...integer(
+          'replication-factor',
+          'The replication factor; default 3 or the number of brokers, or default.replication.factor if set',
+          {
+            min: 1,
+            max: 32_767,
+          },
+        ),
         alias: 'r',
       })
       .option('config', { ...repeated('Topic config, key=value'), alias: 'c' })

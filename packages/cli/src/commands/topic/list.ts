@@ -2,7 +2,6 @@
  * `jackdaw topic list`: lists topics with their partition count, replication factor and health.
  */
 import {
-  describeConfigs,
   describeTopicUsage,
   explainUnobserved,
   minUnusedMs,
@@ -14,6 +13,7 @@ import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { duration, flag, text } from '../../input/options.ts';
 import { formatDuration, parsePattern } from '../../input/quantities.ts';
+import { describedMinIsr, minIsrByTopic } from '../../min-isr.ts';
 import { addingReplicasOf, missingReplicas, replicationFactor, type AddingReplicas } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 import type { Output } from '../../output/output.ts';
@@ -113,7 +113,9 @@ async function onlyUnderMinIsr(cluster: Cluster, topics: readonly TopicMetadata[
     cluster,
     topics.map((topic) => topic.name),
   );
-  return topics.filter((topic) => topic.partitions.some((partition) => partition.isr.length < (minima.get(topic.name) ?? 1)));
+  return topics.filter(({ name, partitions }) =>
+    partitions.some(({ isr, replicas }) => isr.length < describedMinIsr(minima.get(name) ?? 1, replicas.length)),
+  );
 }
 
 /**
@@ -144,13 +146,4 @@ async function onlyUnused(
   if (needed > 0)
     out.note(`${needed} unused topic(s) are left out, because they are still needed; omit -o ${out.format} to see by what`);
   return unneeded;
-}
-
-/** Returns each topic's `min.insync.replicas`. Omits the topics whose configs the user may not describe. */
-export async function minIsrByTopic(cluster: Cluster, names: readonly string[]): Promise<Map<string, number>> {
-  if (names.length === 0) return new Map();
-  const resources = names.map((name) => ({ type: 'topic' as const, name }));
-  const described = await describeConfigs(cluster.probing(), resources, { keys: ['min.insync.replicas'], mayBeDeleted: true });
-  const allowed = described.filter(({ error }) => error?.codeName !== 'TOPIC_AUTHORIZATION_FAILED');
-  return new Map(allowed.map(({ name, entries }) => [name, Number(entries[0]?.value ?? 1)]));
 }
