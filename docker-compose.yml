@@ -18,8 +18,6 @@ x-environment: &environment
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   KAFKA_INTER_BROKER_LISTENER_NAME: INTERNAL
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
-  KAFKA_DEFAULT_REPLICATION_FACTOR: 3
-  KAFKA_MIN_INSYNC_REPLICAS: 2
   # The schema registry and HTTP gateway. From containers: http://broker-1:8081. From the host: localhost:8081 to 8084.
   JACKDAW_SCHEMA_REGISTRY_PORT: 8081
   # The admin ports are published on loopback only, so the console can safely allow changes.

@@ -31,11 +31,8 @@ async function probe(address) {
  */
 export async function ensureTopic(admin, topic) {
   if ((await admin.listTopics()).includes(topic)) return (await admin.fetchTopicOffsets(topic)).length;
-  const { brokers } = await admin.describeCluster();
   const numPartitions = 3;
-  const replicationFactor = Math.min(3, brokers.length);
-  // With three replicas, a write needs two of them, so it survives the loss of a broker.
-  const configEntries = [{ name: 'min.insync.replicas', value: replicationFactor === 3 ? '2' : '1' }];
-  await admin.createTopics({ topics: [{ topic, numPartitions, replicationFactor, configEntries }] });
+  // The brokers choose the replication factor.
+  await admin.createTopics({ topics: [{ topic, numPartitions }] });
   return numPartitions;
 }

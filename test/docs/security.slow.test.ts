@@ -35,7 +35,7 @@ test('the commands of the page set up a secured cluster, and connect an applicat
     write('security/client.properties', read('security/client.properties'));
     for (const id of ids) {
       const config = read(`security/broker-${id}.properties`).replaceAll('://:', `://kafka${id}.example:`);
-      write(`broker-${id}.properties`, `${config}min.insync.replicas=2\nadmin.port=-1\noffsets.topic.num.partitions=2\n`);
+      write(`broker-${id}.properties`, `${config}admin.port=-1\noffsets.topic.num.partitions=2\n`);
     }
     await Promise.all(ids.map((id) => terminal.watch(command.replace('broker-1', `broker-${id}`), /clients are served/)));
     write('server.properties', read('broker-1.properties'));

@@ -34,7 +34,6 @@ const leanAllocation = { MALLOC_ARENA_MAX: '1' };
 
 /** Returns a broker's `key=value` settings: the cluster's own, followed by the user's overrides. */
 export function brokerSettings(state: DevState, broker: DevBroker, { host, call }: Omit<SpawnOptions, 'env'>): string[] {
-  const count = state.brokers.length;
   const name = state.isSecure === true ? 'SASL_SSL' : 'PLAINTEXT';
   return [
     `node.id=${broker.id}`,
@@ -46,7 +45,6 @@ export function brokerSettings(state: DevState, broker: DevBroker, { host, call 
     `admin.port=${broker.adminPort}`,
     ...registrySettings(state, broker),
     `log.dirs=${broker.dataDir}`,
-    `default.replication.factor=${Math.min(3, count)}`,
     'group.initial.rebalance.delay.ms=0',
     `jackdaw.console.command=${call.program}`,
     `jackdaw.console.dev.options=${call.dataDirOption.trim()}`,

@@ -118,7 +118,6 @@ function expectHosts(hosts: readonly string[]): void {
 function brokerClusterSettings(hosts: readonly string[], index: number, clusterId: string): SecurityEntries {
   const host = hosts[index] ?? '';
   const voters = voterCounts.find((count) => count <= hosts.length) ?? 1;
-  const factor = String(Math.min(3, hosts.length));
   return [
     ['node.id', String(index + 1)],
     ['cluster.id', clusterId],
@@ -132,8 +131,6 @@ function brokerClusterSettings(hosts: readonly string[], index: number, clusterI
         .map((one, i) => `${i + 1}@${addressOf(one, controllerPort)}`)
         .join(','),
     ],
-    ['default.replication.factor', factor],
-    ['offsets.topic.replication.factor', factor],
     ['jackdaw.audit.topic.enable', 'true'],
     ['log.dirs', `./data/broker-${index + 1}`],
   ];
