@@ -72,6 +72,7 @@ export function healthySamples(nodeId: number, seconds: number): Samples {
     [`jackdaw_limit_used${limit}`]: 79,
     [`jackdaw_limit_max${limit}`]: 100,
     jackdaw_backup_failing: 0,
+    jackdaw_metrics_names_hidden: 0,
     jackdaw_tier_store_failing: 0,
     ...(nodeId === 1 && { [notSidelined]: 0, [partitionLag]: 60_000, [groupLag]: 60_000, [stalledSeconds]: 10 }),
   };
@@ -282,6 +283,22 @@ export const faults: readonly Fault[] = [
     withinMinutes: 1,
     labels: { instance, group: 'billing' },
     summary: 'billing has made no progress in a partition for 5m 30s',
+  },
+  {
+    title: 'a group that has skipped records',
+    alert: 'ConsumersSkippedRecords',
+    samples: () => ({ 'jackdaw_group_skipped_records{group="billing"}': 1_000 }),
+    withinMinutes: 0,
+    labels: { group: 'billing' },
+    summary: 'billing has skipped 1000 records, which it can still replay',
+  },
+  {
+    title: 'a scrape without the login',
+    alert: 'MetricsNamesHidden',
+    samples: () => ({ jackdaw_metrics_names_hidden: 1, [partitionLag]: null, [groupLag]: null, [stalledSeconds]: null }),
+    withinMinutes: 5,
+    labels: { instance },
+    summary: 'host-1 hides topics and groups from Prometheus, which lacks the password for metrics',
   },
   {
     title: 'a limit that is used to 80 %',

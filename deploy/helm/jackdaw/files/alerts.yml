@@ -261,6 +261,20 @@ groups:
         annotations:
           summary: '{{ $labels.group }} has made no progress in a partition for {{ $value | humanizeDuration }}'
           runbook_url: docs/build/groups.md#a-stuck-consumer
+      - alert: ConsumersSkippedRecords
+        expr: max by (job, namespace, cluster, group) (last_over_time(jackdaw_group_skipped_records[3m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.group }} has skipped {{ $value }} records, which it can still replay'
+          runbook_url: docs/build/groups.md#skipped-records
+      # Such a scrape has no series for groups, so the rules on consumers cannot fire.
+      - alert: MetricsNamesHidden
+        expr: last_over_time(jackdaw_metrics_names_hidden[3m]) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} hides topics and groups from Prometheus, which lacks the password for metrics'
+          runbook_url: docs/operate/alerts.md#names-are-hidden
       - alert: LimitNearlyReached
         expr: last_over_time(jackdaw_limit_used[3m]) / last_over_time(jackdaw_limit_max[3m]) >= 0.8
         for: 5m
