@@ -21,7 +21,7 @@ import { rotatePassword } from './scenarios/rotate-password.ts';
 import { secure } from './scenarios/secure.ts';
 import { installByDefault, installWithCertificate } from './scenarios/secure-by-default.ts';
 import { spreadWithoutZones } from './scenarios/spread.ts';
-import { keepTruncatedName, upgradeLastRelease, upgradeSecuredRelease } from './scenarios/earlier-charts.ts';
+import { keepTruncatedName, upgradeFromLowLevel, upgradeLastRelease, upgradeSecuredRelease } from './scenarios/earlier-charts.ts';
 import { applyPlainManifest, applyTemplates } from './scenarios/without-helm.ts';
 import { Trial, type Row } from './trial.ts';
 
@@ -38,6 +38,7 @@ const onOneNode = new Map<string, Scenario>([
   ['secure', secure],
   ['last-release', upgradeLastRelease],
   ['last-secured', upgradeSecuredRelease],
+  ['low-level', upgradeFromLowLevel],
   ['long-name', keepTruncatedName],
   ['rotation', rotatePassword],
   ['resize', resize],

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { topic } from '../load.ts';
 import { installServiceMonitorKind, monitoring, scrape, scrapeLogin } from '../prometheus.ts';
-import { chart, root, run } from '../release.ts';
+import { chart, root, run, timeout } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 import { expectLoginRequired } from './secure-by-default.ts';
 
@@ -63,6 +63,26 @@ export async function upgradeSecuredRelease(trial: Trial): Promise<void> {
   assert.match((await scrape(release, { authority, login: await scrapeLogin(release) })).body, name);
   assert.doesNotMatch((await scrape(release, { authority })).body, name);
   await trial.online('roll back to the last release', () => release.rollback(1));
+}
+
+/** A cluster below the minimum level is not upgraded until the command in the rejection has raised it. */
+export async function upgradeFromLowLevel(trial: Trial): Promise<void> {
+  const { release } = trial;
+  const values = { topics, replicaCount: 1, voters: 1, image: { tag: 'last-release' } };
+  await withChartOf(lastReleaseCommit, async (oldChart) => {
+    // In restoreMode, the pod has its volume but no broker. The restore script's first part defines `as_node`.
+    await release.helm('install', [oldChart, '-f', '-', '--set=restoreMode=true', '--wait', timeout], values);
+    const format = `eval "$(sed '/^data=/,$d' /etc/jackdaw/restore.sh)"; as_node server format --standalone -f jackdaw.version=6`;
+    await release.kubectl('exec', `${release.name}-0`, '--', 'sh', '-c', format);
+    await release.uninstall();
+    await release.install(values, oldChart);
+  });
+  await trial.writeTo();
+
+  const upgrade = (): Promise<void> => release.upgrade({ image: { tag: '' } });
+  await trial.rejected('upgrade at jackdaw.version 6', /below jackdaw.version 7.* jackdaw cluster features upgrade/, upgrade);
+  await release.jackdaw('cluster', 'features', 'upgrade');
+  await trial.withDowntime('upgrade after raising the level', upgrade);
 }
 
 /** The old chart truncated long names without a hash. Such a release must keep its name, and so its volumes. */
