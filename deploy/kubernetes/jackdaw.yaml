@@ -44,17 +44,13 @@ data:
   server.properties: |
     admin.host=0.0.0.0
     controller.listener.names=CONTROLLER
-    default.replication.factor=3
     inter.broker.listener.name=CLIENT
     jackdaw.console.command=kubectl exec -n ${env:POD_NAMESPACE} jackdaw-0 -- jackdaw
     jackdaw.ready.settled.timeout.ms=300000
     listener.security.protocol.map=CLIENT:PLAINTEXT,CONTROLLER:PLAINTEXT
     listeners=CLIENT://:9092,CONTROLLER://:9093
     log.dirs=/var/lib/jackdaw
-    min.insync.replicas=2
-    offsets.topic.replication.factor=3
     process.roles=broker,controller
-    transaction.state.log.replication.factor=3
   start.sh: |
     set -eu
     # A broker's ID is its pod's ordinal. The first pods are the voters.
@@ -179,7 +175,7 @@ data:
   installed.sh: |
     installed_replicas=3
     installed_voters=3
-    installed_pods=pods-c9151dc27d59
+    installed_pods=pods-3f512f69caad
     installed_separate_nodes=false
     installed_restore_mode=false
     installed_links=none
@@ -255,7 +251,7 @@ spec:
         app.kubernetes.io/instance: jackdaw
         app.kubernetes.io/name: jackdaw
       annotations:
-        checksum/config: fe45a613f10774541c5b64559e341dda72d618c86c15edc9cc6a415c33a9e4ac
+        checksum/config: 7fc123893fc3d823a98976c90337f255b60a6dd81599daa251630345c6a0f2fa
     spec:
       automountServiceAccountToken: false
       securityContext:

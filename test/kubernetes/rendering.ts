@@ -102,6 +102,10 @@ for (const [values, message] of rejected) test(`rejects ${values}`, () => assert
 
 const properties: readonly (readonly [values: string, key: string, expected: string | undefined])[] = [
   ['config: { num.partitions: 1 }\nextraEnv: [{ name: KAFKA_NUM_PARTITIONS, value: "2" }]', 'num.partitions', '1'],
+  ['{}', 'default.replication.factor', undefined],
+  ['{}', 'min.insync.replicas', undefined],
+  ['{}', 'offsets.topic.replication.factor', undefined],
+  ['{}', 'transaction.state.log.replication.factor', undefined],
   ['config: { min.insync.replicas: 1 }', 'min.insync.replicas', '1'],
   [sasl, 'listener.security.protocol.map', 'CLIENT:SASL_SSL,CONTROLLER:SASL_SSL'],
   [`config: { ${acls}, jackdaw.inter.broker.network.trusted: true }`, 'jackdaw.inter.broker.network.trusted', 'true'],

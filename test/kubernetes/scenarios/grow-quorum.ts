@@ -1,7 +1,7 @@
 /** Grows a single broker into a cluster with three voters, and then five. New pods must never form a second cluster. */
 import assert from 'node:assert/strict';
-import { topic } from '../load.ts';
-import { withoutLogins } from '../release.ts';
+import { partitionCount, topic } from '../load.ts';
+import { poll, withoutLogins } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
 
 export async function growQuorum(trial: Trial): Promise<void> {
@@ -12,8 +12,10 @@ export async function growQuorum(trial: Trial): Promise<void> {
   await trial.withDowntime('1 to 3 voters', async () => {
     await release.upgrade({ replicaCount: 3, voters: 3 });
     await release.awaitVoters(3);
-    await release.jackdaw('partition', 'move', topic, '--to', '0,1,2', '--replace', '--watch');
-    await release.jackdaw('topic', 'alter', topic, '-c', 'min.insync.replicas=2');
+    await poll('three in-sync replicas of every partition', async () => {
+      const described = await release.jackdaw('topic', 'describe', topic, '--partitions', '-o', 'kafka');
+      return described.match(/Isr: \d,\d,\d/g)?.length === partitionCount || undefined;
+    });
   });
   await trial.rejected('roll back to 1 voter', /replicaCount must be at least 3/, () => release.tryRollback(1));
 

@@ -109,16 +109,11 @@ azure.workload.identity/use: "true"
 {{- end -}}
 {{- $map := list -}}
 {{- range $name, $protocol := $protocols }}{{ $map = append $map (printf "%s:%s" $name $protocol) }}{{ end -}}
-{{- $voters := int64 .Values.voters -}}
 {{- $all := dict
   "process.roles" "broker,controller"
   "listeners" $listeners
   "controller.listener.names" "CONTROLLER"
   "listener.security.protocol.map" $map
-  "default.replication.factor" (min 3 $voters)
-  "min.insync.replicas" (ternary 2 1 (ge $voters 3))
-  "offsets.topic.replication.factor" (min 3 $voters)
-  "transaction.state.log.replication.factor" (min 3 $voters)
   "log.dirs" "/var/lib/jackdaw"
   "admin.host" "0.0.0.0"
   "jackdaw.ready.settled.timeout.ms" 300000
