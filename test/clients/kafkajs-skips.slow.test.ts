@@ -13,7 +13,8 @@ before(async () => {
 after(() => cluster.stop());
 
 for (const fromBeginning of [false, true]) {
-  test(`a group whose offset was deleted ${fromBeginning ? 'skips nothing with' : 'is reported without'} fromBeginning`, async (context) => {
+  const outcome = fromBeginning ? 'skips nothing with' : 'is reported without';
+  test(`a group whose offset was deleted ${outcome} fromBeginning`, async (context) => {
     const topic = `orders-${fromBeginning}`;
     const partition = { topic, partition: 0 };
     const client = await cluster.client();
