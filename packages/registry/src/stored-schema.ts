@@ -13,6 +13,7 @@ import {
   parseSubject,
   registryErrors,
   versionWithId,
+  writeRulesField,
   type RegistryState,
   type SchemaType,
   type SchemaVersion,
@@ -37,7 +38,16 @@ export function storedSchemaOf(state: RegistryState, { version, isFallback }: Ma
   expectReadableReferences(state, { subject, references: content.references }, caller);
   const references = state.schemas.flatten({ subject, type: content.type, references: content.references });
   const type = content.type as SchemaType;
-  return { id, type, text: content.text, ...references, subject, version: number, ...(isFallback && { isFallback }) };
+  return {
+    id,
+    type,
+    text: content.text,
+    ...references,
+    ...writeRulesField(content.ruleSet),
+    subject,
+    version: number,
+    ...(isFallback && { isFallback }),
+  };
 }
 
 /** Looks up an id or a GUID as the REST API does with `?subject=`. A schema of an alias's target is reported under the alias. */

@@ -34,7 +34,7 @@ export async function codecFor(
   { topic, part, warn }: { readonly topic: string; readonly part: RecordPart; readonly warn: (text: string) => void },
   choice: SchemaChoice,
 ): Promise<DataCodec> {
-  const { checkReadersFind, dataCodecOf } = await import('@jackdaw/schemas');
+  const { checkNoWriteRules, checkReadersFind, dataCodecOf } = await import('@jackdaw/schemas');
   const subject = `${topic}-${part}`;
   const schema = await schemaFor(schemas, subject, choice);
   if (choice.type !== undefined && isStored(choice) && typeNamed(choice.type) !== schema.type) {
@@ -43,7 +43,7 @@ export async function codecFor(
   // Check that readers will find the schema without the context in this command's registry URL. The gateway, the console and
   // other readers know only the topic.
   const found = await schemas.withId(schema.id, subject, { isWithoutContext: true });
-  const problem = checkReadersFind(schema, found, { topic, part });
+  const problem = checkNoWriteRules(schema) ?? checkReadersFind(schema, found, { topic, part });
   if (problem !== null) throw new CommandError('SCHEMA', `${choice.option}: ${problem}`);
   try {
     return dataCodecOf(choice.message === undefined ? schema : { ...schema, message: choice.message });

@@ -22,6 +22,7 @@ interface Described {
   readonly schema: string;
   readonly schemaType?: string;
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
+  readonly ruleSet?: Readonly<Record<string, unknown>> | null;
   readonly resolved?: StoredSchema;
 }
 
@@ -51,8 +52,8 @@ export class StoredSchemas {
       const inContext = isConfined ? await this.withId(id, '', request) : null;
       return inContext === null ? null : { ...inContext, isFallback: true };
     }
-    if (found.resolved !== undefined) return found.resolved;
-    if (typeof id === 'number') return this.#resolve({ id, subject, ...found }, request);
+    if (found.resolved !== undefined || typeof id === 'number')
+      return this.#resolve({ ...(typeof id === 'number' && { id }), subject, ...found }, request);
     const hasReferences = (found.references ?? []).length > 0;
     return this.#resolve(hasReferences ? { ...found, subject: await this.#subjectOfGuid(id, subject) } : found, request);
   }
@@ -60,7 +61,7 @@ export class StoredSchemas {
   /** Returns the subject's latest schema, or null if the subject does not exist. */
   async latestOf(subject: string): Promise<StoredSchema | null> {
     const found = await this.#find(`/subjects/${encodeURIComponent(subject)}/versions/latest?${asGateway}`);
-    return found === null ? null : (found.resolved ?? this.#resolve(found, {}));
+    return found === null ? null : this.#resolve(found, {});
   }
 
   /** Registers the schema and returns its id. An already registered schema keeps its id. */
@@ -94,7 +95,9 @@ export class StoredSchemas {
   }
 
   async #resolve(found: Described, request: RegistryRequest): Promise<StoredSchema> {
-    const { flattenReferences } = await import('@jackdaw/schemas');
+    const { flattenReferences, writeRulesField } = await import('@jackdaw/schemas');
+    const rules = writeRulesField(found.ruleSet);
+    if (found.resolved !== undefined) return { ...found.resolved, ...rules };
     const root = await this.#withReferences(found, new Map(), request);
     const references = flattenReferences(typeOf(found), () => ({
       root,
@@ -102,7 +105,7 @@ export class StoredSchemas {
       targetOf: (_, reference) => reference.schema,
       resolve: (_, reference) => reference.schema,
     }));
-    return { id: found.id ?? 0, type: typeOf(found), text: found.schema, ...references };
+    return { id: found.id ?? 0, type: typeOf(found), text: found.schema, ...references, ...rules };
   }
 
   /** Fetches the referenced schemas recursively. `byPath` holds the versions that have been fetched already. */

@@ -10,6 +10,7 @@ import { expectDefined, LruMap } from '@jackdaw/base';
 import type { RecordPart } from '@jackdaw/client';
 import { ApiError, ownerOf, principalKey, unavailable, type HttpUser } from '@jackdaw/http';
 import {
+  checkNoWriteRules,
   checkReadersFind,
   errorCodes,
   RegistryError,
@@ -154,6 +155,8 @@ export class SchemaCodecs {
     toError: (problem: string) => Error,
     toSchemaError = (problem: string): Error => invalidSchema(`${task.schema.id}: ${problem}`),
   ): Promise<Uint8Array> {
+    const rulesProblem = task.to === 'write' ? checkNoWriteRules(task.schema) : null;
+    if (rulesProblem !== null) throw toSchemaError(rulesProblem);
     const { converter } = this.#shared;
     const owner = ownerOf(expectDefined(this.#user, 'data is converted through forUser'));
     const { bytes, problem, isOfSchema } = converter.convert(task) ?? (await this.#host.convertLarge(task, owner));

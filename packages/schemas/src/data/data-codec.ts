@@ -31,6 +31,8 @@ export interface StoredSchema extends FlatReferences {
    * to records that existed before the lookup.
    */
   readonly isFallback?: true;
+  /** The rules that a writer must execute, each as `name (TYPE)`. Absent if there are none. */
+  readonly writeRules?: readonly string[];
   /** The Protobuf message type to encode, with or without its package. Defaults to the file's first message. */
   readonly message?: string;
 }

@@ -1,7 +1,8 @@
 /**
- * Checks that readers would decode a record with the schema that it is written with. The gateway, the console and the CLI apply
- * both checks before they produce. Each returns an error message, or null if the record would read back as written.
+ * Checks that a record would be stored as its schema demands, and that readers would decode it with that schema. The gateway, the
+ * console and the CLI apply these checks before they produce. Each returns an error message, or null.
  */
+import { abridged } from '@jackdaw/base';
 import { isSameSchema, type StoredSchema } from './data-codec.ts';
 
 /**
@@ -19,6 +20,15 @@ export function checkReadersFind(
     `readers of topic ${topic} would find ${found === null ? 'no' : 'another'} schema under id ${schema.id}, ` +
     `because ids are unique only within a context. Register the schema under the subject ${topic}-${part} ` +
     'in the default context, or in the one that confluent.schema.validation.context.name names'
+  );
+}
+
+/** Skipping a rule would store a field in the clear that should be encrypted, or a value that the rule forbids. */
+export function checkNoWriteRules({ writeRules }: StoredSchema): string | null {
+  if (writeRules === undefined) return null;
+  return (
+    `the schema has rules that must run on every write, and Jackdaw cannot execute them: ${abridged(writeRules)}. ` +
+    "Produce with a serializer that executes rules, such as Confluent's, or register a version in which they are disabled"
   );
 }
 

@@ -59,6 +59,15 @@ export function hasRuleOfType(ruleSet: JsonObject | null, type: string): boolean
   return ruleLists.some((list) => rulesIn(ruleSet?.[list]).some((rule) => rule['type'] === type));
 }
 
+/** Returns the field of a `StoredSchema` that names the enabled rules which a serializer executes. Migration rules are for readers. */
+export function writeRulesField(ruleSet: JsonObject | null | undefined): { readonly writeRules?: readonly string[] } {
+  if (ruleSet?.['enableAt'] === 'NONE') return {};
+  const writeRules = [...rulesIn(ruleSet?.['domainRules']), ...rulesIn(ruleSet?.['encodingRules'])]
+    .filter(({ mode, disabled }) => mode !== 'READ' && disabled !== true)
+    .map(({ name, type }) => `${textOf(name)} (${textOf(type)})`);
+  return writeRules.length === 0 ? {} : { writeRules };
+}
+
 const metadataKeys = new WeakMap<JsonObject, string>();
 const ruleSetKeys = new WeakMap<JsonObject, string>();
 

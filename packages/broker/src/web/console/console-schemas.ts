@@ -40,7 +40,8 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
       const codecs = await codecsFor(user);
       const latest = await codecs.versionOf(subject, 'latest').catch(nullIfForbidden);
       if (latest === null) return null;
-      const problem = (await import('@jackdaw/schemas')).checkNoSchemaHeader(headers, part);
+      const { checkNoSchemaHeader, checkNoWriteRules } = await import('@jackdaw/schemas');
+      const problem = checkNoSchemaHeader(headers, part) ?? checkNoWriteRules(latest);
       if (problem !== null) throw badRequest(problem);
       await codecs.expectFoundByReaders(latest, { topic, part }, badRequest).catch(asBadRequest);
       const toError = (reason: string): Error => badRequest(`the data does not match the schema of ${subject}: ${reason}`);
