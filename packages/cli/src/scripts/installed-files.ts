@@ -2,7 +2,10 @@
  * The files of `jackdaw scripts install`, laid out like a Kafka distribution: shell launchers in `bin`, batch files in
  * `bin/windows`, and configs in `config`.
  */
+import { tmpdir } from 'node:os';
+import { join, sep } from 'node:path';
 import type { BrokerConfig } from '@jackdaw/broker';
+import { userStateDirectory } from '../dev/state.ts';
 import { shellQuote } from '../invocation.ts';
 import { alternatives, scripts } from './script-table.ts';
 
@@ -68,35 +71,67 @@ esac
 exec ${jackdaw} server start --kafka-home ${home} --config "$@"`;
 }
 
+/** Where the sample node listens, and where it keeps its data. */
+export interface SampleNode {
+  /** Empty for all interfaces. */
+  readonly host: string;
+  readonly logDir: string;
+}
+
+export function sampleNode(home: string, env: Readonly<Record<string, string | undefined>>): SampleNode {
+  // A published port cannot reach a container's loopback address. In the image, the broker puts its data on a volume by itself.
+  if (env['JACKDAW_IMAGE']) return { host: '', logDir: '/tmp/kraft-combined-logs' };
+  const isTemporary = [tmpdir(), '/tmp'].some((directory) => `${home}${sep}`.startsWith(`${directory}${sep}`));
+  const logDir = isTemporary ? join(userStateDirectory(env), 'kraft-combined-logs') : join(home, 'data');
+  return { host: 'localhost', logDir: logDir.replaceAll(sep, '/') };
+}
+
 const nodeConfig = (
+  { host, logDir }: SampleNode,
   quorum: string,
-): string => `# One node that is both a broker and a controller, with the ports and the data directory of Kafka's quick start.
-# It has no authentication, and listens on all interfaces.
+): string => `# One node that is both a broker and a controller, with the ports of Kafka's quick start. It has no authentication.
 process.roles=broker,controller
 node.id=1
 ${quorum}
-# If you edit these two lines, keep their CONTROLLER entries.
-listeners=PLAINTEXT://:9092,CONTROLLER://:9093
+# For clients on other machines, listen on PLAINTEXT://:9092 and advertise this machine's name. Keep the CONTROLLER entries.
+listeners=PLAINTEXT://${host}:9092,CONTROLLER://${host}:9093
 advertised.listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=PLAINTEXT
-log.dirs=/tmp/kraft-combined-logs
+log.dirs=${logDir}
 `;
 
 /** The config files by path. Tutorials for Kafka 3 use the second one. */
-export const configFiles: ReadonlyMap<string, string> = new Map([
-  ['config/server.properties', nodeConfig('controller.quorum.bootstrap.servers=localhost:9093')],
-  ['config/kraft/server.properties', nodeConfig('controller.quorum.voters=1@localhost:9093')],
-  ['config/zookeeper.properties', `# ${noZooKeeper} This file has no effect.\ndataDir=/tmp/zookeeper\nclientPort=2181\n`],
-  ['config/producer.properties', 'bootstrap.servers=localhost:9092\ncompression.type=none\n'],
-  ['config/consumer.properties', 'bootstrap.servers=localhost:9092\ngroup.id=test-consumer-group\n'],
-]);
+export function configFiles(node: SampleNode): ReadonlyMap<string, string> {
+  return new Map([
+    ['config/server.properties', nodeConfig(node, 'controller.quorum.bootstrap.servers=localhost:9093')],
+    ['config/kraft/server.properties', nodeConfig(node, 'controller.quorum.voters=1@localhost:9093')],
+    ['config/zookeeper.properties', `# ${noZooKeeper} This file has no effect.\ndataDir=/tmp/zookeeper\nclientPort=2181\n`],
+    ['config/producer.properties', 'bootstrap.servers=localhost:9092\ncompression.type=none\n'],
+    ['config/consumer.properties', 'bootstrap.servers=localhost:9092\ngroup.id=test-consumer-group\n'],
+  ]);
+}
+
+export function editedConfigWarnings(config: BrokerConfig): string[] {
+  return [...quorumWarnings(config), ...loopbackWarnings(config)];
+}
+
+/** Kafka's sample listens on all interfaces, so tutorials for remote clients change only the advertised address. */
+function loopbackWarnings({ listeners }: BrokerConfig): string[] {
+  return listeners.flatMap(({ name, host, port, advertised }) =>
+    host !== 'localhost' || advertised === null || /^(localhost|127\..*|::1)$/.test(advertised.host)
+      ? []
+      : [
+          `listener ${name} advertises ${advertised.host}, but listens only on localhost; for remote clients, put ${name}://:${port} in listeners`,
+        ],
+  );
+}
 
 /**
  * Tutorials for ZooKeeper replace the listeners of `config/server.properties`. The node's controller listener then moves to
  * another port, and the node waits for a quorum at its former address.
  */
-export function editedConfigWarnings({ nodeId, roles, voters, bootstrapServers }: BrokerConfig): string[] {
+function quorumWarnings({ nodeId, roles, voters, bootstrapServers }: BrokerConfig): string[] {
   if (nodeId !== 1 || !roles.controller || voters.length > 0 || bootstrapServers.join() !== 'localhost:9093') return [];
   return [
     'this node waits for another controller at localhost:9093; to run it alone, append ,CONTROLLER://localhost:9093 to listeners',

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { loadConfig } from '@jackdaw/broker';
 import { makeDirectory, until } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
-import { configFiles, editedConfigWarnings } from '../../src/scripts/installed-files.ts';
+import { configFiles, editedConfigWarnings, sampleNode } from '../../src/scripts/installed-files.ts';
 import { jackdaw } from '../jackdaw-process.ts';
 
 const skip = process.platform === 'win32' && 'the launchers are shell scripts';
@@ -25,7 +25,7 @@ test('a node is formatted, started and stopped with the installed config', { ski
   const [port, controllerPort] = (await freePorts(2)).map(String) as [string, string];
   const config = join(home, 'config/server.properties');
   const stock = readFileSync(config, 'utf8').replaceAll('9092', port).replaceAll('9093', controllerPort);
-  writeFileSync(config, `${stock.replaceAll('://:', '://localhost:')}log.dirs=data\nadmin.port=-1\n`);
+  writeFileSync(config, `${stock}log.dirs=data\nadmin.port=-1\n`);
   const id = run('kafka-storage.sh', 'random-uuid').stdout.trim();
   const format = ['format', '--standalone', '-g', '-t', id, '-c', config, '-S', 'SCRAM-SHA-256=[name=alice,password=secret]'];
   assert.match(run('kafka-storage', ...format).stdout, /^Formatting dynamic metadata voter directory .*data with /m);
@@ -114,7 +114,7 @@ test('kafka-run-class and the runner of the batch files reach the scripts', { sk
 test("replacing the installed config's listeners causes a warning, whose remedy ends it", () => {
   const warningsWith = (listeners: string): string => {
     const sets = [`listeners=${listeners}`, 'advertised.listeners=PLAINTEXT://localhost:9092'];
-    const readFile = (): string => configFiles.get('config/server.properties') ?? '';
+    const readFile = (): string => configFiles(sampleNode('/opt/kafka', {})).get('config/server.properties') ?? '';
     const loaded = loadConfig({ file: 'server.properties', readFile, env: {}, sets });
     assert.ok(loaded.ok);
     return editedConfigWarnings(loaded.config).join();

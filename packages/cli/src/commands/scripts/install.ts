@@ -6,7 +6,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFile
 import { dirname, join, resolve } from 'node:path';
 import { defineCommand } from '../../command.ts';
 import { CommandError } from '../../failure.ts';
-import { configFiles, launcherMark, launchers } from '../../scripts/installed-files.ts';
+import { configFiles, launcherMark, launchers, sampleNode } from '../../scripts/installed-files.ts';
 
 export const command = defineCommand({
   build: (yargs) => yargs.positional('directory', { type: 'string', demandOption: true, describe: 'Gets bin/ and config/' }),
@@ -32,7 +32,7 @@ export const command = defineCommand({
       writeFileSync(path, text);
       chmodSync(path, 0o755);
     }
-    for (const [name, text] of configFiles) {
+    for (const [name, text] of configFiles(sampleNode(home, context.env))) {
       const path = join(home, name);
       mkdirSync(dirname(path), { recursive: true });
       if (!existsSync(path)) writeFileSync(path, text);
