@@ -36,21 +36,23 @@ const empty: DescribeHealthResponse = {
   droppedLogLines: 0,
   lastLogDropMs: 0,
   ignoredConfigs: [],
+  openDirectories: [],
 };
 
 export const describeHealthHandler = defineHandler({
   api: apis.describeHealth,
   access: ({ checkedByHandler }) => checkedByHandler(describeCluster, describeTopic, describeGroup),
-  handle: async (broker, { wantsAddressCheck }, { access }) => {
+  handle: async (broker, { wantsAddressCheck, wantsDirectoryCheck }, { access }) => {
     if (!access.wouldAllow(describeCluster, clusterResourceName)) {
       return { ...empty, clusterId: broker.clusterId(), nodeId: broker.nodeId };
     }
     const addresses = wantsAddressCheck ? await broker.health.checkAddresses() : {};
+    const openDirectories = wantsDirectoryCheck ? await broker.health.findOpenDirectories() : [];
     const report = broker.health.report(
       (topic) => access.wouldAllow(describeTopic, topic),
       (group) => access.wouldAllow(describeGroup, group),
     );
-    return { ...empty, ...report, ...addresses };
+    return { ...empty, ...report, ...addresses, openDirectories };
   },
   errorResponse: (_request, { errorCode }) => ({ ...empty, errorCode }),
 });

@@ -2,7 +2,8 @@
  * `jackdaw doctor`: repeats the steps that a client takes to connect, and reports which step fails and how to fix it.
  *
  * The most common problem is an advertised address that works only on the broker's own host, so the command resolves and
- * connects to every advertised address. It also shows the findings of `cluster health`, and brokers that their one core limits.
+ * connects to every advertised address. It also shows the findings of `cluster health`, brokers that their one core limits,
+ * and data directories that other users can enter.
  */
 import { lookup } from 'node:dns/promises';
 import { errorMessageOf, pushAll } from '@jackdaw/base';
@@ -25,6 +26,7 @@ import { unreadyBrokers } from '../broker-health.ts';
 import { defineCommand, type Context } from '../command.ts';
 import { exitCodes } from '../failure.ts';
 import { assessCluster } from '../health-facts.ts';
+import { shellQuote } from '../invocation.ts';
 import { saturatedBrokers } from '../loop-saturation.ts';
 import { connectionSettings, resolveBootstrap } from '../settings.ts';
 import type { Tone } from '../output/style.ts';
@@ -188,6 +190,7 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
     for (const { nodeId, text, remedy } of await saturatedBrokers(cluster, reached)) {
       findings.push({ verdict: 'warn', step: `broker ${nodeId}`, text, remedy });
     }
+    pushAll(findings, (await Promise.all(reached.map((nodeId) => checkDirectories(cluster, nodeId)))).flat());
     const leaderless = metadata.topics.flatMap((topic) => topic.partitions.filter((one) => one.leaderId < 0));
     if (leaderless.length > 0) {
       findings.push({
@@ -224,6 +227,18 @@ async function checkHealth(cluster: Cluster): Promise<Finding[]> {
   } catch (error) {
     return [{ verdict: 'warn', step: 'health', text: `not checked: ${errorMessageOf(error)}` }];
   }
+}
+
+async function checkDirectories(cluster: Cluster, nodeId: number): Promise<Finding[]> {
+  // Apache Kafka lacks this API. The health check reports any other failure to describe a broker.
+  const request = { wantsAddressCheck: false, wantsDirectoryCheck: true };
+  const report = await cluster.callNode(nodeId, apis.describeHealth, request).catch(() => null);
+  return (report?.openDirectories ?? []).map((path) => ({
+    verdict: 'warn',
+    step: `broker ${nodeId}`,
+    text: `${path} is open to other users of its machine, and ACLs do not protect the files in it`,
+    remedy: `on that machine, run: chmod -R o-rwx ${shellQuote(path, 'linux')}`,
+  }));
 }
 
 async function checkBroker(context: Context, broker: BrokerMetadata, findings: Finding[]): Promise<void> {

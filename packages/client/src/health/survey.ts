@@ -14,7 +14,7 @@ import { sleepUnlessAborted } from '../sleep.ts';
 import { findHungDisk } from './hung-disks.ts';
 
 /** What a node says about itself. */
-export type NodeReport = Omit<DescribeHealthResponse, 'throttleTimeMs' | 'errorCode'>;
+export type NodeReport = Omit<DescribeHealthResponse, 'throttleTimeMs' | 'errorCode' | 'openDirectories'>;
 
 export interface NodePosition {
   /** The index of the last metadata entry that the node has applied, or null if it does not say. */

@@ -10,6 +10,8 @@ export const describeHealthRequest = message(
   {
     /** Asks the broker to connect to the other nodes' replication addresses, and to fill in `peers` and `sharedAddresses`. */
     wantsAddressCheck: boolean,
+    /** Asks the broker to fill in `openDirectories`. */
+    wantsDirectoryCheck: tagged(0, boolean),
   },
 );
 
@@ -92,6 +94,8 @@ export const describeHealthResponse = message(
     /** The log lines that the node has dropped since it started, and the time of the latest. */
     droppedLogLines: tagged(6, int64),
     lastLogDropMs: tagged(7, int64),
+    /** The data, metadata and store directories that other users of the broker's machine can enter. */
+    openDirectories: tagged(12, array(string)),
     /** Some of the stored configs that brokers ignore, because their values are invalid. */
     ignoredConfigs: tagged(
       8,

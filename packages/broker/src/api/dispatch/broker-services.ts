@@ -67,6 +67,7 @@ export interface HealthReporter {
   /** Names only the topics that `mayName` accepts, and the groups that `mayNameGroup` accepts. */
   report(mayName: (topic: string) => boolean, mayNameGroup: (group: string) => boolean): NodeReport;
   checkAddresses(): Promise<Pick<NodeReport, 'peers' | 'sharedAddresses'>>;
+  findOpenDirectories(): Promise<string[]>;
 }
 
 /**

@@ -35,6 +35,7 @@ export class HealthMonitor {
   #latest: { readonly survey: HealthSurvey; readonly atMs: number } | null = null;
   #failureRisks: readonly FailureRisk[] = [];
   #addressCheck: Promise<AddressCheck> | null = null;
+  #directoryCheck: Promise<string[]> | null = null;
 
   constructor(parts: HealthMonitorParts) {
     this.#parts = parts;
@@ -82,6 +83,14 @@ export class HealthMonitor {
   /** Concurrent calls share one check. */
   checkAddresses(): Promise<AddressCheck> {
     return (this.#addressCheck ??= checkAddresses(this.#parts).finally(() => (this.#addressCheck = null)));
+  }
+
+  /** Concurrent calls share one check, so that a hung disk blocks only one thread. */
+  async findOpenDirectories(): Promise<string[]> {
+    const { config, platform } = this.#parts.environment;
+    if (platform.findOpenDirectories === undefined) return [];
+    const paths = [...config.logDirs, config.metadataLogDir, ...(config.store?.kind === 'directory' ? [config.store.path] : [])];
+    return (this.#directoryCheck ??= platform.findOpenDirectories(paths).finally(() => (this.#directoryCheck = null)));
   }
 
   /** Concurrent calls share one survey. */

@@ -53,6 +53,8 @@ export interface Platform {
   readonly cores?: number;
   /** Reads the container's CPU limits. Absent in the simulator, and outside Linux. */
   readonly cpuLimits?: CpuLimitReader | undefined;
+  /** Returns those of the directories that other users can enter. Absent in the simulator, and on Windows. */
+  readonly findOpenDirectories?: ((paths: readonly string[]) => Promise<string[]>) | undefined;
   /** Starts a thread that validates compressed batches. Without it, the event loop validates them all. */
   readonly startValidationWorker?: (listener: ValidationWorkerListener) => ValidationWorker;
   /** The network between clients and brokers. */

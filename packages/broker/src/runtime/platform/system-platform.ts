@@ -19,6 +19,7 @@ import { collectGarbage } from './collect-garbage.ts';
 import { descriptorLimit } from './descriptors.ts';
 import { LoopWatch } from './loop-watch.ts';
 import { fitGarbageCollectorTo, memoryLimitBytes } from './memory-limit.ts';
+import { findOpenDirectories } from './open-directories.ts';
 import { memoryLimitOf, type Platform } from './platform.ts';
 import { systemClock } from '../time/system-clock.ts';
 import { systemScheduler } from '../time/system-scheduler.ts';
@@ -60,6 +61,7 @@ export const systemPlatform: Platform = {
   decompressGzip: decompressGzipAsync,
   cores: availableParallelism(),
   cpuLimits: process.platform === 'linux' ? cpuLimitReader() : undefined,
+  findOpenDirectories: process.platform === 'win32' ? undefined : findOpenDirectories,
   startValidationWorker: startValidationThread,
   sendProgress: (socket) => sendProgress.markOf(socket as Socket),
   sockets: createTcpNetwork(maxDescriptors),
