@@ -112,7 +112,7 @@ test('an administrator creates and deletes users, ACLs and quotas through any br
   const acl: AclRow = {
     principal: 'User:carl',
     host: '*',
-    operation: 'describe-configs',
+    operation: 'two-phase-commit',
     permission: 'deny',
     resourceType: 'transactional-id',
     resourceName: 'job-',
@@ -122,7 +122,24 @@ test('an administrator creates and deletes users, ACLs and quotas through any br
   const listed = async (): Promise<AclRow[]> => (await api.get<{ acls: AclRow[] }>('/acls')).acls;
   await cluster.waitFor('the right', async () => (await listed()).some(({ principal }) => principal === 'User:carl'));
   await api.send('DELETE', '/acls', acl);
-  await api.send('POST', '/acls', { ...acl, principal: 'Group:contractors' });
+  const mistakes: readonly Partial<AclRow>[] = [
+    { resourceName: 'job-*', patternType: 'literal' },
+    { resourceName: 'job-*' },
+    { resourceName: '*' },
+    { resourceName: 'job ' },
+    { principal: 'user:carl' },
+    { principal: 'User:carl ' },
+    { principal: 'Group:contractors' },
+    { host: 'localhost' },
+    { operation: 'read' },
+  ];
+  for (const mistake of mistakes)
+    assert.equal(await api.errorOf('POST', '/acls', { ...acl, ...mistake }), '400 BAD_REQUEST', JSON.stringify(mistake));
+  const ofGroup = { principal: 'Group:contractors', host: '*', operation: 'ALL', permission: 'DENY' } as const;
+  await createAcls(await cluster.client(), [
+    { ...ofGroup, resourceType: 'TOPIC', resourceName: 'blue-*', patternType: 'LITERAL' },
+  ]);
+  await cluster.waitFor('the ACL', async () => (await listed()).some(({ principal }) => principal === ofGroup.principal));
   assert.match((await api.get<{ warning: string }>('/acls')).warning, /Group: ACLs have no effect/);
   assert.equal(await api.errorOf('POST', '/acls', { ...acl, permission: 'maybe' }), '400 BAD_REQUEST');
 

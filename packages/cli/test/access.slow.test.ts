@@ -67,6 +67,26 @@ test('ACLs can be created, listed, tested and removed', async () => {
   ]);
 });
 
+test('a literal name with an asterisk is not listed like a prefix', async () => {
+  await expectOutputs([
+    ['acl allow odd read --group g* --resource-pattern-type literal', 0, /group g\* \(literal\) +allowed/],
+    ['acl allow odd read --group g*', 0, /group g\* +allowed/],
+    ['acl remove odd -y -o name', 0, /^User:odd allow read group g\* \(literal\)$/m],
+  ]);
+});
+
+test('without an authorizer, a DENY is stored only with --for-later, and an ALLOW always', async (context) => {
+  const open = await startCluster({ brokers: 1 });
+  context.after(() => open.stop());
+  const acl = (words: string): Promise<Finished> => jackdaw(['acl', ...words.split(' '), '-b', open.bootstrapServers]);
+  const denied = await acl('deny rita read --topic now');
+  assert.equal(denied.code, 1);
+  assert.match(denied.stderr, /no effect until authorizer\.class\.name.*\nhint: .*--for-later/);
+  for (const words of ['deny rita read --topic later --for-later', 'allow rita read --topic open'])
+    assert.match((await acl(words)).stderr, /warning: ACLs are not enforced/);
+  assert.equal((await acl('list -o name')).stdout, 'User:rita deny read topic later\nUser:rita allow read topic open\n');
+});
+
 test('invalid ACL, user and quota arguments are rejected with a hint', async () => {
   await expectOutputs([
     ['acl allow alice read', 2, /no resource specified\nhint: specify --topic/],
@@ -76,6 +96,12 @@ test('invalid ACL, user and quota arguments are rejected with a hint', async () 
     ['acl remove', 2, /no ACLs specified: name a user or a resource/],
     ['acl test alice read --topic *', 2, /only a specific topic can be tested, not a pattern/],
     ['acl allow alice read --topic t --host nowhere', 2, /"nowhere" is not an IP address/],
+    ['acl deny user:rita read --topic t', 2, /"user:rita" matches no user\nhint: write User:rita/],
+    ['acl deny team-* read --topic t', 2, /principals have no wildcards/],
+    ['acl deny rita read --topic blue-* --resource-pattern-type literal', 2, /not a wildcard\nhint: use the prefix "blue-"/],
+    ['acl deny rita read --topic * --resource-pattern-type prefixed', 2, /the literal name \* for all resources/],
+    ['acl deny rita read --group *-eu', 2, /not a wildcard/],
+    ['acl deny rita read --topic a,b', 2, /an ACL for each topic/],
     ['user create User:alice --password x', 2, /omit the User: prefix: alice/],
     ['quota set produce=1', 2, /whose quota\?/],
     ['quota set prodce=1 --user a', 2, /did you mean produce\?/],
@@ -133,11 +159,12 @@ test('quotas can be set, listed in table and Kafka formats, and removed', async 
   ]);
 });
 
-test('a group ACL can be tested, and causes a warning until the groups claim is configured', async () => {
+test('a group ACL can be tested, and needs --for-later until the groups claim is configured', async () => {
   const warning = /Group: ACLs have no effect until jackdaw\.sasl\.oauthbearer\.groups\.claim\.name is set/;
   await expectOutputs([
-    ['acl allow Group:/sales read --topic leads', 0, warning],
-    ['acl deny Group:/contractors read --topic leads', 0, warning],
+    ['acl allow Group:/sales read --topic leads', 1, warning],
+    ['acl allow Group:/sales read --topic leads --for-later', 0, warning],
+    ['acl deny Group:/contractors read --topic leads --for-later', 0, warning],
     ['acl test ann read --topic leads --member-of /sales', 0, /allow read topic leads for Group:\/sales/],
     ['acl test ann read --topic leads --member-of /sales --member-of /contractors', 1, /deny .* for Group:\/contractors/],
   ]);

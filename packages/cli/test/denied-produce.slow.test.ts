@@ -19,10 +19,11 @@ test('a denied produce names the topic and the operation, and its hint grants th
   }
 });
 
-test('denying a super user warns that it has no effect', async (t) => {
+test('denying a super user fails, because it would have no effect', async (t) => {
   const { cluster, admin } = await startClusterWithUser(t, ['orders']);
   const denied = await admin(`acl deny ${cluster.login?.username} write --topic orders`);
-  assert.match(denied.stderr, /^warning: User:\S+ keeps full access until you remove it from super\.users/m);
+  assert.equal(denied.code, 1);
+  assert.match(denied.stderr, /^error: ACL_NOT_ENFORCED: User:\S+ keeps full access until you remove it from super\.users/m);
   assert.equal((await admin('produce orders --value x')).code, 0);
   assert.doesNotMatch((await admin('acl deny anna write --topic orders')).stderr, /warning/);
 });

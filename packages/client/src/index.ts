@@ -196,6 +196,7 @@ export { findNearLimits, nearLimitWarning, type BrokerLimit } from './admin/limi
 export { describePrincipal, fetchGroupAclWarning, type PrincipalDescription } from './admin/principal.ts';
 export { describeSickBrokers, readmitBroker, sidelineBroker, type BrokerFault, type SickBroker } from './admin/sick-brokers.ts';
 export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
+export { checkAcl, fetchAclObstacle } from './admin/acl-checks.ts';
 export { aclText, createAcls, deleteAcls, listAcls, type Acl, type AclFilter, type AclOptions } from './admin/acls.ts';
 export {
   alterConfigs,

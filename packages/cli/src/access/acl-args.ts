@@ -1,13 +1,13 @@
 /**
- * Parses ACL command-line arguments into principals, operations, resources and hosts.
+ * Parses ACL command-line arguments into principals, operations and resources.
  *
  * A resource name with a trailing `*` is a prefix pattern. Kafka's tools need a separate option for that.
  */
-import { isIP } from 'node:net';
 import type { Acl } from '@jackdaw/client';
 import {
   AclOperation,
   AclResource,
+  aclResourceName,
   clusterResourceName,
   operationsOfResource,
   type AclOperationName,
@@ -81,19 +81,6 @@ function resourceOf(resourceType: AclResourceName, name: string, pattern: AclPat
   return { resourceType, resourceName: isPrefix ? name.slice(0, -1) : name, patternType: isPrefix ? 'PREFIXED' : 'LITERAL' };
 }
 
-/** Validates `--host` values. Host names are rejected because brokers match ACLs against IP addresses only. */
-export function hostsOf(given: readonly string[] | undefined): readonly string[] {
-  for (const host of given ?? []) {
-    const [address = '', bits, ...rest] = host.split('/');
-    if (host === '*' || (isIP(address) !== 0 && (bits === undefined || /^\d+$/.test(bits)) && rest.length === 0)) continue;
-    throw new UsageError(
-      `--host: "${host}" is not an IP address or CIDR range`,
-      'for example 10.0.0.7 or 10.0.0.0/8; host names are not resolved',
-    );
-  }
-  return given ?? ['*'];
-}
-
 /** Adds the `User:` prefix unless the name already has a principal type. `*` matches every user. */
 export function principalOf(name: string): string {
   if (name === '') throw new UsageError('the user name is empty', 'use "*" to match all users');
@@ -142,5 +129,5 @@ export function toKebabCase(name: string): string {
 /** Formats a resource for display, such as `topic orders-*`. */
 export function resourceText({ resourceType, resourceName, patternType }: Resource): string {
   if (resourceType === 'CLUSTER') return 'cluster';
-  return `${toKebabCase(resourceType)} ${resourceName}${patternType === 'PREFIXED' ? '*' : ''}`;
+  return `${toKebabCase(resourceType)} ${aclResourceName(resourceName, patternType === 'PREFIXED')}`;
 }

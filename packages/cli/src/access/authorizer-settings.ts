@@ -43,12 +43,7 @@ export function enforcementWarning(found: Settings): string | null {
   return `ACLs are not enforced on ${brokers} no authorizer yet`;
 }
 
-/**
- * Fetches the brokers' settings and returns a warning if ACLs are not enforced, or do not bind the `denied` principal. Null
- * otherwise, or if the configs cannot be read.
- */
-export async function fetchEnforcementWarning(cluster: Cluster, denied?: string): Promise<string | null> {
-  const found: Settings = await authorizers(cluster.probing()).catch(() => new Map());
-  const isExempt = denied !== undefined && [...found.values()].some((settings) => settings?.superUsers.has(denied));
-  return isExempt ? `${denied} keeps full access until you remove it from super.users on all brokers` : enforcementWarning(found);
+/** Fetches the brokers' settings and returns a warning if ACLs are not enforced. Null otherwise, or if the configs cannot be read. */
+export async function fetchEnforcementWarning(cluster: Cluster): Promise<string | null> {
+  return enforcementWarning(await authorizers(cluster.probing()).catch((): Settings => new Map()));
 }

@@ -110,6 +110,11 @@ function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog
           <p>
             <Name text={keyOf(removed)} />
           </p>
+          {kind === 'users' && (
+            <p>
+              The user's connections, sessions and delegation tokens end. Its ACLs remain, and apply to a new user of this name.
+            </p>
+          )}
         </Dialog>
       )}
     </>
@@ -154,6 +159,7 @@ const aclColumns: readonly Column<AclRow>[] = [
       <>
         <span class="quiet">{visibleLine(resourceType)}</span> <Name text={resourceName} />
         {patternType === 'prefixed' && '…'}
+        {patternType === 'literal' && resourceName !== '*' && resourceName.includes('*') && <span class="quiet"> (literal)</span>}
       </>
     ),
   },

@@ -4,9 +4,11 @@
 import { maxOf } from '@jackdaw/base';
 import {
   alterQuotas,
+  checkAcl,
   createAcls,
   deleteAcls,
   deleteUser,
+  fetchAclObstacle,
   fetchGroupAclWarning,
   listAcls,
   listQuotas,
@@ -43,6 +45,10 @@ export const accessRoutes: readonly Route[] = [
     fields: aclFields,
     handle: async ({ withClient, body }) => {
       const acl = aclOf(fieldsOf(body));
+      const mistake = checkAcl(acl);
+      if (mistake !== null) throw badRequest(`${mistake.problem}; ${mistake.remedy}`);
+      const obstacle = await withClient((cluster) => fetchAclObstacle(cluster, [acl]));
+      if (obstacle !== null) throw badRequest(`${obstacle}. To prepare this ACL, use \`jackdaw acl\` with --for-later`);
       expectSuccess(await withClient((cluster) => createAcls(cluster, [acl])));
       return rowOfAcl(acl);
     },
