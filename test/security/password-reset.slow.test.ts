@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { deleteUser, listUsers, scramMechanismNames, type ScramMechanismName } from '@jackdaw/client';
+import { deleteUser, listUsers, scramMechanismNames, setPassword, type ScramMechanismName } from '@jackdaw/client';
 import { jackdawBin, retryUntil } from '@jackdaw/harness';
 import { firstAdminPassword, SaslCluster } from './sasl-cluster.ts';
 
@@ -69,6 +69,8 @@ test('a password reset on a single node', async (context) => {
 
   await context.test('creates a deleted user only if a mechanism is given', async () => {
     const cluster = await brokers.connect([1], 'second-password');
+    // The last super user cannot be deleted.
+    await setPassword(cluster, 'deputy', { password: 'secret', mechanisms: scramMechanismNames, iterations: 4_096 });
     for (const user of await listUsers(cluster, ['admin'])) await deleteUser(cluster, user);
     await cluster.close();
     assert.match((await reset('third', 'admin', ...config)).output, /user "admin" does not exist\nhint: .*--mechanism/);

@@ -61,7 +61,7 @@ export class SaslCluster {
       'sasl.enabled.mechanisms': 'SCRAM-SHA-256,SCRAM-SHA-512',
       'sasl.jaas.config': `org.apache.kafka.common.security.scram.ScramLoginModule required ${login};`,
       'authorizer.class.name': 'StandardAuthorizer',
-      'super.users': 'User:admin',
+      'super.users': 'User:admin;User:deputy',
       'connection.failed.authentication.delay.ms': 0,
       'min.insync.replicas': Math.min(2, this.ids.length),
     };

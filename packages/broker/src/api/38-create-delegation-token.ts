@@ -6,6 +6,7 @@
 import { apis, type CreateDelegationTokenRequest, type CreateDelegationTokenResponseDraft, ErrorCode } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
 import { to } from '../core/security/access-guard.ts';
+import { mayBypassGroupDeny } from '../core/security/group-acls.ts';
 import { principalText } from '../core/security/principal.ts';
 import { defineHandler, type RequestContext } from './dispatch/handler.ts';
 import { imageWaitMs } from './shared/acl-changes.ts';
@@ -20,9 +21,9 @@ export const createDelegationTokenHandler = defineHandler({
   handle: async (broker, request, context) => {
     const error = checkTokenRequest(context);
     if (error !== ErrorCode.NONE) return noToken(request, error, context);
-    // A delegation token has no groups, so its holder would bypass a DENY for one of them.
     const { groups = [], delegationEndsMs } = context.connection.principal;
-    if (groups.length > 0) return noToken(request, ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, context);
+    if (mayBypassGroupDeny(groups, broker.image()))
+      return noToken(request, ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, context);
     const owner = ownerOf(request, context);
     const isOwn = owner === principalText(context.connection.principal);
     if (!isOwn && !context.access.allows(createTokens, owner)) {

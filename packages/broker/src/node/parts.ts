@@ -132,7 +132,7 @@ export function assembleNode(environment: NodeEnvironment, { logManager, registr
   return parts;
 }
 
-function followMetadata({ environment, core, replica, services, features }: NodeParts): void {
+function followMetadata({ environment, core, replica, services, features, ports }: NodeParts): void {
   const publisher = new MetadataPublisher({
     broker: services,
     incarnationId: environment.incarnationId,
@@ -144,6 +144,7 @@ function followMetadata({ environment, core, replica, services, features }: Node
     publisher.publish(delta, image);
     environment.security.onMetadata();
     services.configuredUsers.onMetadata();
+    if (delta.access.users.size > 0 || delta.access.tokens.size > 0) ports.listeners.closeRevoked();
     features.onMetadata(delta);
   });
 }

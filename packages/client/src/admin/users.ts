@@ -74,12 +74,14 @@ export async function setPassword(cluster: Cluster, name: string, given: NewPass
   }
 }
 
-/** Deletes the user's credentials. Connections that are already authenticated stay open. */
+/** Deletes the listed credentials. When a user's last one is gone, Jackdaw ends its connections and delegation tokens. */
 export async function deleteUser(cluster: Cluster, { name, mechanisms: known }: User): Promise<Outcome> {
+  // Each mechanism takes a request. The flag lets a broker reject the first one, instead of leaving the user half deleted.
+  const deletesWholeUsers = scramMechanismNames.every((mechanism) => mechanism in known);
   let outcome = outcomeOf(name, ErrorCode.RESOURCE_NOT_FOUND, `user ${name} does not exist`);
   for (const mechanism of Object.keys(known) as ScramMechanismName[]) {
     const deletion = { name, mechanism: mechanisms[mechanism] };
-    [outcome = outcome] = await alter(cluster, { deletions: [deletion], upsertions: [] });
+    [outcome = outcome] = await alter(cluster, { deletions: [deletion], upsertions: [], deletesWholeUsers });
     if (outcome.error !== undefined) return outcome;
   }
   return outcome;
@@ -115,6 +117,7 @@ export async function importUsers(
 }
 
 interface Alteration {
+  readonly deletesWholeUsers?: boolean;
   readonly deletions: { readonly name: string; readonly mechanism: number }[];
   readonly upsertions: {
     readonly name: string;

@@ -39,6 +39,11 @@ export const anyResource = '*';
 export const anyPrincipal = 'User:*';
 /** An ACL for `Group:sales` applies to the users whose access token lists the group `sales`. */
 export const groupPrincipalPrefix = 'Group:';
+/**
+ * Stands in a user's list of groups, after the provider's group prefix, if the token does not tell what they are. Every DENY for
+ * a group with that prefix then applies. As a list entry, it reaches other brokers and scheduled records like any group.
+ */
+export const unknownGroups = '(unknown)';
 
 const isConcrete = (value: number, values: Readonly<Record<string, number>>): boolean =>
   value !== values['UNKNOWN'] && value !== values['ANY'] && Object.values(values).includes(value);

@@ -9,7 +9,7 @@
  */
 
 import { AclOperation, AclPattern, AclPermission, AclResource, auditTopic } from '@jackdaw/protocol';
-import { anyPrincipal, anyResource, groupPrincipalPrefix, type AclEntry } from './acl.ts';
+import { anyPrincipal, anyResource, groupPrincipalPrefix, unknownGroups, type AclEntry } from './acl.ts';
 import { hostPattern, matchesHost, type ClientHost, type HostPattern } from './host-pattern.ts';
 import { PrefixTree } from './prefix-tree.ts';
 
@@ -77,9 +77,11 @@ interface Membership {
   /** For example, `Group:sales`. */
   readonly principals: ReadonlySet<string>;
   readonly isSuperUser: boolean;
+  /** Set if the subject may be in any group whose principal has this prefix. Only the DENY rules of those groups apply. */
+  readonly unknownPrefix: string | undefined;
 }
 
-const noMembership: Membership = { principals: new Set(), isSuperUser: false };
+const noMembership: Membership = { principals: new Set(), isSuperUser: false, unknownPrefix: undefined };
 const superUser: Decision = { isAllowed: true, because: 'superUser', acl: null };
 const denied: Decision = { isAllowed: false, because: 'noMatchingAcl', acl: null };
 /** A resource name that no ACL mentions, used to probe the default decision (`authorizeByResourceType`). */
@@ -119,7 +121,7 @@ export class Authorizer {
     const matching = this.#findMatchingRules(patterns, resourceName);
     let allowing: Decision | null = null;
     for (const rules of matching) {
-      const rule = strongest(rules, subject, membership.principals, 1 << operation);
+      const rule = strongest(rules, subject, membership, 1 << operation);
       if (rule?.isDenial === true) return rule.decision;
       allowing ??= rule?.decision ?? null;
     }
@@ -174,7 +176,8 @@ export class Authorizer {
     if (membership === undefined) {
       const principals = groups.map((group) => groupPrincipalPrefix + group);
       const isSuperUser = principals.some((principal) => this.#settings.superUsers.has(principal));
-      membership = { principals: new Set(principals), isSuperUser };
+      const unknownPrefix = principals.find((principal) => principal.endsWith(unknownGroups))?.slice(0, -unknownGroups.length);
+      membership = { principals: new Set(principals), isSuperUser, unknownPrefix };
       this.#memberships.set(groups, membership);
     }
     return membership;
@@ -227,13 +230,18 @@ export class Authorizer {
 }
 
 /** Returns the deciding rule of a pattern: a matching DENY if there is one, otherwise a matching ALLOW. */
-function strongest(rules: Rules, subject: Subject, groups: ReadonlySet<string>, bit: number): Rule | null {
+function strongest(rules: Rules, subject: Subject, { principals: groups, unknownPrefix }: Membership, bit: number): Rule | null {
   let found = strongestOf(null, rules.get(subject.principal), subject, bit);
   found = strongestOf(found, rules.get(anyPrincipal), subject, bit);
   if (groups.size === 0) return found;
   // A user can have hundreds of groups, and a pattern thousands of principals, so iterate over whichever are fewer.
   for (const principal of groups.size < rules.size ? groups : rules.keys()) {
     if (groups.has(principal)) found = strongestOf(found, rules.get(principal), subject, bit);
+  }
+  if (unknownPrefix === undefined || found?.isDenial === true) return found;
+  for (const [principal, ofPrincipal] of rules) {
+    const rule = principal.startsWith(unknownPrefix) ? strongestOf(null, ofPrincipal, subject, bit) : null;
+    if (rule?.isDenial === true) return rule;
   }
   return found;
 }

@@ -8,6 +8,7 @@ export {
   invalidAcl,
   invalidAclFilter,
   matchesFilter,
+  unknownGroups,
   type AclBinding,
   type AclEntry,
   type AclFilter,

@@ -126,9 +126,14 @@ jackdaw.inter.broker.network.trusted boolean false - ro medium
 jackdaw.sasl.oauthbearer.groups.claim.name string null - ro medium
   The token claim, or dotted path, that lists the user's groups for Group: ACLs.
 jackdaw.sasl.oauthbearer.groups.claim.required boolean false - ro medium
-  Whether to reject a token that lacks the groups claim. Otherwise its user has no groups, and no DENY for a group applies.
+  Whether to reject a token that lacks the groups claim. Otherwise its user gets no group's permissions, and every DENY for a
+  group applies to it.
+jackdaw.sasl.oauthbearer.groups.claim.omitted.if.empty boolean false - ro medium
+  Set to true if the identity provider omits the groups claim only for users without groups, as Keycloak and Amazon Cognito do.
+  No DENY for a group then applies to a token without the claim.
 jackdaw.sasl.oauthbearer.groups.claim.delimiter string none {none,comma,semicolon,space} ro low
-  What separates the groups if the claim is a single string. With none, that string is one group. Lists are never split.
+  What separates the groups if the claim is a single string. With none, that string is one group. Lists are never split. If
+  this is unset, every DENY for a group applies to a user whose string contains one of these delimiters.
 jackdaw.sasl.oauthbearer.groups.prefix string '' - ro medium
   Prefix for group names from tokens. Set it per listener to keep the groups of different identity providers apart.
 jackdaw.sasl.oauthbearer.audience.claim.name string aud {aud,client_id} ro low
@@ -138,6 +143,9 @@ jackdaw.sasl.oauthbearer.limit.delegation.tokens boolean true - ro low
   after the identity provider has disabled that user.
 jackdaw.sasl.oauthbearer.principal.prefix string '' - ro medium
   Prefix for user names from tokens, which keeps them apart from other users.
+jackdaw.sasl.oauthbearer.shared.users list '' - ro medium
+  Users with a password who may also authenticate with a token of the same name, or * for all. A token that names any other
+  user with a SCRAM or PLAIN password is rejected.
 `;
 
 export const securityBrokerKeys = readKeyTable([tls, sasl, custom], { status: 'honoured' });

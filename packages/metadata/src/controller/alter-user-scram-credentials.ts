@@ -2,9 +2,10 @@
  * AlterUserScramCredentials (51): sets and deletes SCRAM credentials (KIP-554).
  *
  * The client sends a salted password, and only the keys derived from it are stored. Each user may be altered once per request
- * (`ScramControlManager`).
+ * (`ScramControlManager`). Unlike in Kafka, a user's delegation tokens are removed together with its last credential.
  */
 
+import { pushAll } from '@jackdaw/base';
 import type { AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponseDraft } from '@jackdaw/protocol';
 import { scramMechanisms, type AccessRecord } from '../access/access-records.ts';
 import { firstUsersEndRecord } from '../access/first-users.ts';
@@ -42,10 +43,24 @@ export function alterUserScramCredentials(
     records.push(outcome);
     return { user, ...noError };
   });
+  pushAll(records, tokenRemovals(image, records));
   if (records.some(({ type }) => type === 'removeUserScramCredential') && hasFirstUsers(image)) {
     records.push(firstUsersEndRecord(0));
   }
   return { records, response: { throttleTimeMs: 0, results }, events: [] };
+}
+
+/** Removes the tokens that a deleted user owns, and those that it requested for other users, because it knows their secrets. */
+function tokenRemovals({ access }: MetadataImage, changes: readonly MetadataRecord[]): AccessRecord[] {
+  const deleted = new Set<string>();
+  for (const change of changes) {
+    if (change.type === 'removeUserScramCredential' && access.users.get(change.name)?.size === 1)
+      deleted.add(`User:${change.name}`);
+  }
+  if (deleted.size === 0) return [];
+  return [...access.tokens.values()]
+    .filter(({ owner, requester }) => deleted.has(owner) || deleted.has(requester))
+    .map(({ tokenId }) => ({ type: 'removeDelegationToken', tokenId }));
 }
 
 /** Whether bootstrap users can still be imported, which could recreate a deleted user. */

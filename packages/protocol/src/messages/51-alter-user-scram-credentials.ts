@@ -5,7 +5,7 @@
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { array, bytes, int16, int32, int8, message, nullable, string } from '../schema.ts';
+import { array, boolean, bytes, int16, int32, int8, message, nullable, ownTag, string, tagged } from '../schema.ts';
 
 export const alterUserScramCredentialsRequest = message(
   { name: 'AlterUserScramCredentialsRequest', key: 51, versions: [0, 0], flexibleFrom: 0 },
@@ -21,6 +21,8 @@ export const alterUserScramCredentialsRequest = message(
       salt: bytes,
       saltedPassword: bytes,
     }),
+    /** A Jackdaw extension: later requests will delete the other credentials of the users in `deletions`. */
+    deletesWholeUsers: tagged(ownTag, boolean),
   },
 );
 export type AlterUserScramCredentialsRequest = Body<typeof alterUserScramCredentialsRequest>;

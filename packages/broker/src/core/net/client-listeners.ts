@@ -74,6 +74,19 @@ export class ClientListeners {
     for (const { listener } of this.#running) listener.open();
   }
 
+  /** Closes the connections whose identity is no longer valid. Call it when users or delegation tokens have changed. */
+  closeRevoked(): void {
+    for (const { listener } of this.#running) {
+      for (const connection of listener.connections) {
+        const revocation = connection.login?.revocation ?? null;
+        if (revocation === null) continue;
+        // A user who deletes itself still gets the response. Any other request is dropped, so that a waiting fetch gets no records.
+        if (connection.isAlteringUsers) connection.closeAfterResponses(revocation);
+        else connection.close(revocation);
+      }
+    }
+  }
+
   suspend(reason: string): void {
     for (const { listener } of this.#running) listener.suspend(reason);
   }

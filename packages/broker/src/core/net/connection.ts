@@ -133,6 +133,8 @@ export class Connection {
   requestCount = 0;
   /** Whether the broker closed the connection to free memory. */
   isEvicted = false;
+  /** True while an AlterUserScramCredentials request is in flight, which may delete the connection's own user. */
+  isAlteringUsers = false;
   /** The wall-clock time at which the client connected. */
   readonly connectedAtMs: number;
   /** The wall-clock time at which the client closed the connection. */

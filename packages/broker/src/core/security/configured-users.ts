@@ -43,6 +43,8 @@ export class ConfiguredUsers {
   readonly #users = new Map<string, ConfiguredUser>();
   /** The passwords of `#users`, until they have been compared with the stored credentials. */
   readonly #logins: { name: string; mechanism: ScramMechanism; password: string }[] = [];
+  /** The PLAIN users of all listeners, who always stay in the configuration. */
+  readonly #plainUsers = new Set<string>();
   #whenSettled: (() => void) | null = null;
   #pendingImport: Promise<void> | null = null;
   #isRetrying = false;
@@ -73,6 +75,15 @@ export class ConfiguredUsers {
       token: () => null,
     };
     return layeredCredentials(this.#options.credentials, fromConfig);
+  }
+
+  addPlainUsers(names: Iterable<string>): void {
+    for (const name of names) this.#plainUsers.add(name);
+  }
+
+  /** Whether the user has a SCRAM password, or a PLAIN password on any listener. */
+  hasPassword(name: string): boolean {
+    return this.#plainUsers.has(name) || this.#image.access.users.has(name);
   }
 
   /** Calls back when clients may be served, which is immediately unless users must be imported first. */

@@ -5,6 +5,7 @@
  * `BrokerJwtValidator`) and the error messages. Only public-key signatures are accepted, because `none` and the HMAC algorithms
  * would let anyone forge tokens.
  */
+import { unknownGroups } from '@jackdaw/metadata';
 import { decodeJwt, decodeProtectedHeader, errors, jwtVerify, type JWK, type JWTPayload, type JWTVerifyOptions } from 'jose';
 import { maxNameLength } from './sasl-exchange.ts';
 
@@ -28,11 +29,13 @@ export interface TokenRules {
   readonly subjectClaim: string;
   /** The claim that lists the user's groups. If absent, users have no groups. */
   readonly groupsClaim?: string | undefined;
-  /** Rejects a token that lacks `groupsClaim`. Otherwise its user has no groups. */
+  /** Rejects a token that lacks `groupsClaim`. Otherwise its user's groups are unknown. */
   readonly requiresGroups?: boolean;
+  /** True if the lack of `groupsClaim` proves that the user has no groups. */
+  readonly omitsEmptyGroups?: boolean;
   /** Splits a groups claim that is a string. The elements of a list are never split. */
   readonly groupsDelimiter?: string | undefined;
-  /** Called if a groups claim looks like a delimited list, and is nevertheless taken as one group. */
+  /** Set if no delimiter has been chosen. Called if a groups claim may be one group or a list, so that the groups are unknown. */
   readonly onUnsplitGroups?: () => void;
   /** Prepended to each group's name. */
   readonly groupPrefix?: string;
@@ -129,7 +132,7 @@ function withSubject(error: TokenError, signedClaims: JWTPayload, rules: TokenRu
   return error;
 }
 
-/** Throws if the groups are unknown, because treating the user as having none would bypass a group's DENY. */
+/** If the groups are unknown, this throws or includes `unknownGroups`. Assuming that there are none would bypass a group's DENY. */
 function groupsIn(claims: JWTPayload, name: string, rules: TokenRules): string[] {
   const claim = claimAt(claims, name) ?? null;
   if (claim === null) {
@@ -141,7 +144,7 @@ function groupsIn(claims: JWTPayload, name: string, rules: TokenRules): string[]
           'use app roles, or include only the groups that are assigned to the application',
       );
     }
-    if (rules.requiresGroups !== true) return [];
+    if (rules.requiresGroups !== true) return rules.omitsEmptyGroups === true ? [] : [(rules.groupPrefix ?? '') + unknownGroups];
     throw new TokenError(`it lacks the required ${name} claim; request the scope that adds it, or add the user to a group`);
   }
   const groups: unknown[] = typeof claim === 'string' ? groupsInText(claim, rules) : Array.isArray(claim) ? claim : [claim];
@@ -155,8 +158,9 @@ function groupsInText(text: string, { groupsDelimiter, onUnsplitGroups }: TokenR
   const list = jsonArrayIn(text);
   if (list !== null) return list;
   if (groupsDelimiter !== undefined) return text.split(groupsDelimiter).map(trimAscii).filter(Boolean);
-  if (/[ ,;]/.test(text)) onUnsplitGroups?.();
-  return [text];
+  if (onUnsplitGroups === undefined || !/[ ,;]/.test(text)) return [text];
+  onUnsplitGroups();
+  return [text, unknownGroups];
 }
 
 function jsonArrayIn(text: string): unknown[] | null {

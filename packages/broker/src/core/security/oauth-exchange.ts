@@ -9,10 +9,11 @@ import { userPrincipal, type Principal } from './principal.ts';
 import { maxNameLength, noAuthBytes, saslFailure, type SaslExchange, type SaslFailure, type SaslStep } from './sasl-exchange.ts';
 import { readUnsignedToken, type UnsignedTokenRules } from './unsigned-token.ts';
 
-export type OAuthOptions = { readonly wallMs: () => number } & (
-  | { readonly keys: TokenKeys; readonly rules: TokenRules }
-  | { readonly unsigned: UnsignedTokenRules }
-);
+export type OAuthOptions = {
+  readonly wallMs: () => number;
+  /** Returns why a token must not authenticate as this user, or null if it may. */
+  readonly checkUser?: (name: string) => string | null;
+} & ({ readonly keys: TokenKeys; readonly rules: TokenRules } | { readonly unsigned: UnsignedTokenRules });
 
 const separator = '\u0001';
 const gs2Header = /^n,(?:a=((?:[^\0=,]|=2C|=3D)+))?,$/;
@@ -20,10 +21,19 @@ const invalidToken = Buffer.from('{"status":"invalid_token"}');
 
 export function oauthExchange(options: OAuthOptions): SaslExchange {
   let failure: SaslFailure | null = null;
+  let user: string | null = null;
+  const revocation = (): string | null => (user === null ? null : (options.checkUser?.(user) ?? null));
   return {
+    revocation,
     step: async (message) => {
       if (failure !== null) return failure;
-      const step = await check(message.toString('utf8'), options);
+      let step = await check(message.toString('utf8'), options);
+      if (step.kind === 'accepted') {
+        const { name, tokenSubject } = step.principal;
+        const problem = options.checkUser?.(name) ?? null;
+        if (problem === null) user = name;
+        else step = { ...saslFailure(name, `token rejected: ${problem}`), tokenSubject };
+      }
       if (step.kind !== 'refused' || step.clientMessage !== null) return step;
       failure = { ...step, clientMessage: invalidToken.toString() };
       return { kind: 'challenge', authBytes: invalidToken, failure };

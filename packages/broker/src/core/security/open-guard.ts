@@ -12,9 +12,17 @@ import { ListenerGuard, type SecurityLog } from './listener-guard.ts';
 import type { ListenerSettings } from './listener-settings.ts';
 import { oauthExchange } from './oauth-exchange.ts';
 import { plainExchange } from './plain-exchange.ts';
+import { anonymous } from './principal.ts';
 import { principalMapping } from './principal-mapping.ts';
 import type { SaslMechanism } from './sasl-login.ts';
-import { groupsDelimiterKey, saslSettings, type MechanismSettings, type ProviderSettings } from './sasl-settings.ts';
+import {
+  groupsDelimiterKey,
+  principalPrefixKey,
+  saslSettings,
+  sharedUsersKey,
+  type MechanismSettings,
+  type ProviderSettings,
+} from './sasl-settings.ts';
 import { scramExchange } from './scram-exchange.ts';
 import { TlsAcceptor, type ClientAuth } from './tls-acceptor.ts';
 import type { TlsContexts } from './tls-contexts.ts';
@@ -22,7 +30,7 @@ import type { TlsContexts } from './tls-contexts.ts';
 export interface GuardServices {
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly users: Pick<ConfiguredUsers, 'credentialsFor'>;
+  readonly users: Pick<ConfiguredUsers, 'credentialsFor' | 'addPlainUsers' | 'hasPassword'>;
   readonly log: SecurityLog;
   readonly proxy: HttpProxy | undefined;
   /** Aborted when the broker shuts down. */
@@ -77,6 +85,7 @@ async function openMechanisms(
     ),
   );
   const credentials = await services.users.credentialsFor(configured);
+  for (const one of all) if (one.name === 'PLAIN') services.users.addPlainUsers(one.passwords.keys());
   const mechanisms = new Map<string, SaslMechanism>();
   for (const one of all) mechanisms.set(one.name, openMechanism(one, { settings, contexts, credentials, services }));
   return mechanisms;
@@ -104,11 +113,23 @@ function openMechanism(one: MechanismSettings, parts: MechanismParts): SaslMecha
   const wallMs = (): number => services.clock.wallMs();
   const settings = parts.settings.forMechanism(one.name);
   const unsplitWarning =
-    `listener ${settings.listener}: a token's groups claim looks like a list, but counts as one group, so a DENY may not ` +
-    `apply; set ${groupsDelimiterKey} to its delimiter, or to none`;
+    `listener ${settings.listener}: a token's groups claim may be one group or a list, so every DENY for a group ` +
+    `applies to its user; set ${groupsDelimiterKey} to its delimiter, or to none`;
   const onUnsplitGroups = (): void => services.log.warnRateLimited({}, unsplitWarning);
   const rules = { ...provider.rules, ...(!settings.isSet(groupsDelimiterKey) && { onUnsplitGroups }) };
-  return { maxReauthMs, provider, begin: () => oauthExchange({ keys, rules, wallMs }) };
+  const sharedUsers = settings.list(sharedUsersKey);
+  const checkUser = (name: string): string | null => checkTokenUser(name, sharedUsers, services.users);
+  return { maxReauthMs, provider, begin: () => oauthExchange({ keys, rules, wallMs, checkUser }) };
+}
+
+/** The identity provider chooses its users' names, so a token must not get the permissions of a namesake in this cluster. */
+function checkTokenUser(name: string, sharedUsers: readonly string[], users: GuardServices['users']): string | null {
+  if (name === anonymous.name) return `${name} is the user of unauthenticated clients`;
+  if (!users.hasPassword(name) || sharedUsers.includes(name) || sharedUsers.includes('*')) return null;
+  return (
+    `a user with a password has the same name; set ${principalPrefixKey} to keep them apart, or add the name to ` +
+    `${sharedUsersKey} if they are the same`
+  );
 }
 
 /**

@@ -31,6 +31,8 @@ export interface SaslFailure {
 
 export interface SaslExchange {
   step(message: Buffer): SaslStep | Promise<SaslStep>;
+  /** Returns why the identity that the client has presented is no longer valid, or null. It also applies after the exchange. */
+  readonly revocation?: () => string | null;
 }
 
 export const noAuthBytes = new Uint8Array(0);

@@ -59,6 +59,7 @@ interface Session {
   readonly principal: Principal;
   /** When the session expires, in monotonic ms, or null if it never does. */
   readonly endsMs: number | null;
+  readonly revocation: SaslExchange['revocation'];
 }
 
 /** Limits re-authentication, so that a client cannot keep the broker busy with it. */
@@ -92,6 +93,11 @@ export class SaslLogin {
   get isExpired(): boolean {
     const endsMs = this.#session?.endsMs ?? null;
     return endsMs !== null && this.#options.clock.monotonicMs() > endsMs;
+  }
+
+  /** The reason why the identity of the session, or of an authentication in progress, is no longer valid. Null if it is. */
+  get revocation(): string | null {
+    return this.#session?.revocation?.() ?? this.#conversation?.exchange.revocation?.() ?? null;
   }
 
   /** Ends a fetch's wait with the session, so that a user who has left a group gets no records that arrive afterwards. */
@@ -191,7 +197,7 @@ export class SaslLogin {
     return { ...saslFailure(name, errorMessage, errorMessage), tokenSubject };
   }
 
-  #succeed({ mechanism }: Conversation, { principal, expiresMs }: Extract<SaslStep, { kind: 'accepted' }>): void {
+  #succeed({ mechanism, exchange }: Conversation, { principal, expiresMs }: Extract<SaslStep, { kind: 'accepted' }>): void {
     const { clock, mechanisms, events, onAuthenticated } = this.#options;
     const isAgain = this.#session !== null;
     const maxReauthMs = mechanisms.get(mechanism)?.maxReauthMs ?? 0;
@@ -200,7 +206,7 @@ export class SaslLogin {
       ...(expiresMs === null ? [] : [Math.max(0, expiresMs - clock.wallMs())]),
     ];
     const endsMs = limits.length === 0 ? null : clock.monotonicMs() + minOf(limits);
-    this.#session = { mechanism, principal, endsMs };
+    this.#session = { mechanism, principal, endsMs, revocation: exchange.revocation };
     this.#conversation = null;
     events.onAccepted({ mechanism, principal, isAgain });
     onAuthenticated(principal);

@@ -61,10 +61,12 @@ const mechanismsKey = 'sasl.enabled.mechanisms';
 const jaasKey = 'sasl.jaas.config';
 export const groupsClaimKey = 'jackdaw.sasl.oauthbearer.groups.claim.name';
 export const groupsRequiredKey = 'jackdaw.sasl.oauthbearer.groups.claim.required';
+export const groupsOmittedKey = 'jackdaw.sasl.oauthbearer.groups.claim.omitted.if.empty';
 export const groupsDelimiterKey = 'jackdaw.sasl.oauthbearer.groups.claim.delimiter';
 export const groupPrefixKey = 'jackdaw.sasl.oauthbearer.groups.prefix';
 export const audienceClaimKey = 'jackdaw.sasl.oauthbearer.audience.claim.name';
 export const principalPrefixKey = 'jackdaw.sasl.oauthbearer.principal.prefix';
+export const sharedUsersKey = 'jackdaw.sasl.oauthbearer.shared.users';
 
 /** Delimiters have names, because a config's value cannot be a space. */
 const delimiters: Readonly<Record<string, string>> = { comma: ',', semicolon: ';', space: ' ' };
@@ -225,6 +227,7 @@ function providerSettings(settings: ListenerSettings): ProviderSettings {
     subjectClaim: settings.string('sasl.oauthbearer.sub.claim.name') ?? 'sub',
     groupsClaim: groupsClaimOf(settings),
     requiresGroups: settings.boolean(groupsRequiredKey),
+    omitsEmptyGroups: settings.boolean(groupsOmittedKey),
     groupsDelimiter: delimiters[settings.string(groupsDelimiterKey) ?? 'none'],
     groupPrefix: settings.string(groupPrefixKey) ?? '',
     principalPrefix: settings.string(principalPrefixKey) ?? '',

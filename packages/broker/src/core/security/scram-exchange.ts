@@ -8,6 +8,7 @@ import { Buffer } from 'node:buffer';
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { minScramIterations, serverSignature, storedKeyOfProof } from '@jackdaw/client/security';
 import type { CredentialStore, ScramCredential, ScramMechanism } from './credentials.ts';
+import { scramMechanisms } from './http-login.ts';
 import { userPrincipal, type Principal } from './principal.ts';
 import { maxNameLength, saslFailure, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
 import { decoyKey, saltFor } from './scram-salts.ts';
@@ -39,7 +40,9 @@ const maxNonceLength = 512;
 
 export function scramExchange(options: ScramOptions): SaslExchange {
   let second: ((message: string) => SaslStep) | null = null;
+  let candidate: Candidate | null = null;
   return {
+    revocation: () => (candidate === null ? null : revocationOf(candidate, options)),
     step: (bytes) => {
       const message = bytes.toString('utf8');
       if (second !== null) {
@@ -49,10 +52,20 @@ export function scramExchange(options: ScramOptions): SaslExchange {
       }
       const first = begin(message, options);
       if ('kind' in first) return first;
+      ({ candidate } = first);
       second = (final) => finishLogin(final, first, options);
       return { kind: 'challenge', authBytes: Buffer.from(first.serverFirst) };
     },
   };
+}
+
+/** A user counts as deleted once it has no credential at all, so changing its password or its mechanism revokes nothing. */
+function revocationOf({ user, principal, flaw }: Candidate, { credentials, mechanism }: ScramOptions): string | null {
+  // Closing the connection of an unknown user early would reveal that the user does not exist.
+  if (flaw !== null) return null;
+  if (principal.isTokenAuthenticated)
+    return credentials.token(user, mechanism) === null ? 'its delegation token has ended' : null;
+  return scramMechanisms.some((one) => credentials.scram(user, one) !== null) ? null : 'its user was deleted';
 }
 
 interface ScramState {

@@ -24,10 +24,12 @@ import {
   groupPrefixKey,
   groupsClaimKey,
   groupsDelimiterKey,
+  groupsOmittedKey,
   groupsRequiredKey,
   principalPrefixKey,
   SaslSettingError,
   saslSettings,
+  sharedUsersKey,
   type ProviderSettings,
 } from './sasl-settings.ts';
 import { checkSignOn } from './sign-on-settings.ts';
@@ -132,7 +134,6 @@ function checkProviders(view: ConfigView, { listeners }: NetworkConfig, diagnost
     .filter(({ protocol }) => protocol.startsWith('SASL'))
     .flatMap(({ name }) => saslSettings(new ListenerSettings(view, name)).map((one) => ({ ...one, listener: name })));
   const providers = mechanisms.flatMap((one) => ('provider' in one ? [{ ...one.provider, listener: one.listener }] : []));
-  const hasPasswords = mechanisms.some(({ name }) => name !== 'OAUTHBEARER');
   const hasGroups = providers.some(({ rules }) => rules.groupsClaim !== undefined);
   for (const { listener, rules, jaasWarning } of providers) {
     const warn = (problem: string): void => diagnostics.warn(`listener ${listener}: ${problem}`);
@@ -146,24 +147,19 @@ function checkProviders(view: ConfigView, { listeners }: NetworkConfig, diagnost
       warn(`${groupsDelimiterKey} has no effect without ${groupsClaimKey}`);
     if (rules.audienceClaim !== 'aud' && rules.audiences.length === 0)
       warn(`${audienceClaimKey} has no effect without sasl.oauthbearer.expected.audience`);
-    if (hasPasswords && rules.subjectClaim !== 'sub' && rules.principalPrefix === '') {
-      warn(
-        `a token whose ${rules.subjectClaim} equals the name of a password user gets that user's permissions; ` +
-          `set ${principalPrefixKey} to keep them apart`,
-      );
-    }
   }
   const sources = passwordSourcesOf(view, listeners, 'admin');
   for (const [index, one] of providers.entries()) {
     for (const other of providers.slice(index + 1)) {
-      const problem = sharedGroupsProblem(one, other) ?? httpConflictProblem(one, other, sources);
+      checkSharedGroups(view, [one, other], diagnostics);
+      const problem = httpConflictProblem(one, other, sources);
       if (problem !== null) diagnostics.warn(`listeners ${one.listener} and ${other.listener} ${problem}`);
     }
   }
   // A controller-only node has no client listeners, but may share its config file with the brokers.
   if (listeners.length === 0) return;
-  const groupKeys = [groupsClaimKey, groupsRequiredKey, groupsDelimiterKey, groupPrefixKey] as const;
-  for (const key of [...groupKeys, audienceClaimKey, principalPrefixKey] as const) {
+  const groupKeys = [groupsClaimKey, groupsRequiredKey, groupsOmittedKey, groupsDelimiterKey, groupPrefixKey] as const;
+  for (const key of [...groupKeys, audienceClaimKey, principalPrefixKey, sharedUsersKey] as const) {
     if (providers.length === 0 && view.isSet(key)) diagnostics.warn(`${key} has no effect: no listener has an identity provider`);
   }
   if (!hasGroups && superUsersOf(view.string('super.users')).some((name) => name.startsWith(groupPrincipalPrefix)))
@@ -177,12 +173,22 @@ function isSameProvider(one: ProviderSettings, other: ProviderSettings): boolean
   return hasIssuers ? one.rules.issuer === other.rules.issuer : one.url === other.url;
 }
 
-function sharedGroupsProblem(one: ListenerProvider, other: ListenerProvider): string | null {
+/** A prefix that is set for one of the two listeners shows that the operator wants them to share their groups. */
+function checkSharedGroups(
+  view: ConfigView,
+  [one, other]: readonly [ListenerProvider, ListenerProvider],
+  diagnostics: ConfigDiagnostics,
+): void {
   const hasGroups = one.rules.groupsClaim !== undefined && other.rules.groupsClaim !== undefined;
-  if (!hasGroups || isSameProvider(one, other) || one.rules.groupPrefix !== other.rules.groupPrefix) return null;
-  return (
-    "take groups from different issuers under the same prefix, so each issuer can grant the permissions of the other's groups; " +
-    `to keep them apart, set listener.name.${other.listener.toLowerCase()}.${groupPrefixKey}`
+  if (!hasGroups || isSameProvider(one, other) || one.rules.groupPrefix !== other.rules.groupPrefix) return;
+  const hasOwnPrefix = ({ listener }: ListenerProvider): boolean =>
+    new ListenerSettings(view, listener).forMechanism('OAUTHBEARER').prefixedText(groupPrefixKey) !== null;
+  if (hasOwnPrefix(one) || hasOwnPrefix(other)) return;
+  diagnostics.error(
+    groupPrefixKey,
+    `listeners ${one.listener} and ${other.listener} take groups from different issuers under the same prefix, so each issuer ` +
+      `could grant the permissions of the other's groups; set listener.name.${other.listener.toLowerCase()}.${groupPrefixKey} ` +
+      'to another prefix, or to the same one if they have the same groups',
   );
 }
 
@@ -196,6 +202,7 @@ function httpConflictProblem(one: ListenerProvider, other: ListenerProvider, sou
     'principalPrefix',
     'groupsClaim',
     'requiresGroups',
+    'omitsEmptyGroups',
     'groupsDelimiter',
     'groupPrefix',
   ] as const;

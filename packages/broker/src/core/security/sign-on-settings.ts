@@ -63,6 +63,9 @@ export function checkSignOn(view: ConfigView, listeners: readonly ListenerConfig
       if (view.isSet(key)) diagnostics.warn(`${key} has no effect without ${clientIdKey}`);
     }
   } else if (issuer.startsWith('http:') && !isLoopbackHost(new URL(issuer).hostname)) {
-    diagnostics.warn(`single sign-on uses ${issuer} without TLS: anyone who can intercept network traffic can read its tokens`);
+    const problem = `single sign-on uses ${issuer} without TLS: anyone who can intercept network traffic can read its tokens`;
+    // A console without HTTPS is a test setup, such as a Compose file with Keycloak.
+    if (view.string('jackdaw.console.url')?.startsWith('https:') !== true) diagnostics.warn(problem);
+    else throw new SaslSettingError(issuerKey, `${problem}; use the provider's https:// address`);
   }
 }

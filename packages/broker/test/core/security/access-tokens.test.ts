@@ -260,21 +260,21 @@ test('a withdrawn key stops working without any login in between, even if a refr
   assert.equal(timers.open, 0);
 });
 
-test('groups come from the configured claim, and a token whose groups are unknown is rejected', async (context) => {
+test('groups come from the configured claim, and a token whose groups were left out is rejected or marked', async (context) => {
   const { check } = checker((await provider(context, [published(signers.rsa)])).url);
   const overage = { _claim_names: { groups: 'src1' } };
   const cases: readonly (readonly [claim: string | undefined, claims: object, expected: string])[] = [
     [undefined, { groups: ['a'], ...overage }, 'alice until'],
     ['groups', { groups: ['b', '/a', 'b'] }, '["/a","b"]'],
     ['groups', { groups: 'CN=Domain Users,DC=example' }, '["CN=Domain Users,DC=example"]'],
-    ['groups', {}, '[]'],
-    ['constructor', {}, '[]'],
+    ['groups', {}, '["(unknown)"]'],
+    ['constructor', {}, '["(unknown)"]'],
     ['a.b', { a: { b: ['nested'] }, 'a.b': ['literal'] }, '["literal"]'],
     ['resource_access.my.app.roles', { resource_access: { my: {}, 'my.app': { roles: ['r'] } } }, '["r"]'],
     ['groups', { groups: [{ name: 'a' }] }, 'a list of strings'],
     ['groups', overage, 'use app roles'],
     ['groups', { hasgroups: true }, 'use app roles'],
-    ['roles', { ...overage, hasgroups: true }, '[]'],
+    ['roles', { ...overage, hasgroups: true }, '["(unknown)"]'],
   ];
   for (const [groupsClaim, claims, expected] of cases) {
     const result = await check(tokenOf({ ...good, ...claims }, signers.rsa), { groupsClaim });

@@ -9,7 +9,6 @@ import {
   Connection,
   createAcls,
   describePrincipal,
-  fetchGroupAclWarning,
   listScheduledRecords,
   Producer,
   resolveOptions,
@@ -196,14 +195,6 @@ test('a delegation token and its renewals end with the access token that created
   assert.equal(renewed.expiryTimestampMs, maxTimestampMs);
   const short = await create(5_000);
   assert.equal(short.maxTimestampMs - short.issueTimestampMs, 5_000);
-});
-
-test('a DENY for a group causes a warning while the groups claim is optional', async () => {
-  const warningFor = async (permission: Acl['permission']): Promise<string | null> =>
-    fetchGroupAclWarning(await cluster.client(), [acl('Group:contractors', permission, 'sales.')]);
-  assert.equal(await warningFor('ALLOW'), null);
-  assert.match((await warningFor('DENY')) ?? '', /claim\.required=true/);
-  assert.match(cluster.logs(), /DENY for a group does not stop/);
 });
 
 test("audit events name the token's subject and the granting group, on every port and through every broker", async (context) => {

@@ -45,7 +45,7 @@ async function logIn(given: Settings, claims: object = {}): Promise<string | nul
   const services = {
     clock: { wallMs: Date.now, monotonicMs: () => 0 },
     timers: new ManualTimers(),
-    users: { credentialsFor: () => null },
+    users: { credentialsFor: () => null, hasPassword: () => false },
     log: { onKeySetFailure: () => undefined, warnRateLimited: (_fields: object, line: string) => logged.push(line) },
     closed: AbortSignal.abort(),
   } as unknown as GuardServices;
@@ -91,16 +91,12 @@ test('groups need the claim, and the broker warns if it is not configured', asyn
 test('a token without the groups claim is rejected only where the claim is required', async () => {
   const required = { [requiredKey]: 'true' };
   for (const groups of [undefined, null]) {
-    assert.equal(await logIn({}, { groups }), 'admin');
+    assert.equal(await logIn({}, { groups }), 'admin (unknown)');
+    assert.equal(await logIn({ 'jackdaw.sasl.oauthbearer.groups.claim.omitted.if.empty': 'true' }, { groups }), 'admin');
     assert.equal(await logIn(required, { groups }), null);
   }
   assert.equal(await logIn(required, { groups: [] }), 'admin');
-  assert.equal(groupDenyWarning(load(required).config), null);
-  const second = {
-    listeners: `${base.listeners},SASL_PLAINTEXT://127.0.0.1:9094`,
-    [`listener.name.sasl_ssl.${requiredKey}`]: 'true',
-  };
-  for (const settings of [{}, second]) assert.match(groupDenyWarning(load(settings).config) ?? '', /claim\.required=true/);
+  assert.equal(groupDenyWarning(load({}).config), null);
 });
 
 test('client_id takes the place of the audience only where that is configured', async () => {
@@ -119,15 +115,14 @@ test('the warning about a DENY names the settings that a listener overrides', ()
   const prefix = 'listener.name.sasl_plaintext.';
   const lax = { listeners: `${base.listeners},SASL_PLAINTEXT://127.0.0.1:9094`, [requiredKey]: 'true' };
   const remedyOf = (settings: Settings) => groupDenyWarning(load({ ...lax, ...settings }).config)?.split('; set ')[1];
-  assert.equal(remedyOf({ [prefix + requiredKey]: 'false' }), `${prefix}${requiredKey}=true`);
   assert.equal(remedyOf({ [prefix + claimKey]: '' }), `${prefix}${claimKey}=groups`);
   assert.equal(remedyOf({ [prefix + claimKey]: '', [`${prefix}sasl.oauthbearer.expected.issuer`]: 'partner' }), undefined);
 });
 
 test('a groups claim that is a string is split only at the configured delimiter, or if it is a JSON array', async () => {
   const cases: readonly (readonly [string | null, unknown, string, boolean?])[] = [
-    [null, 'pay team', 'pay team', true],
-    [null, 'pay,ext', 'pay,ext', true],
+    [null, 'pay team', '(unknown) pay team', true],
+    [null, 'pay,ext', '(unknown) pay,ext', true],
     [null, 'pay', 'pay'],
     [null, '["pay", "ext"]', 'ext pay'],
     ['none', 'pay team', 'pay team'],
@@ -144,21 +139,31 @@ test('a groups claim that is a string is split only at the configured delimiter,
   }
 });
 
-test('listeners that share group names across issuers, or that disagree about the same tokens, cause a warning', () => {
+test('listeners that share group names across issuers are rejected, and those that disagree about the same tokens cause a warning', () => {
   const prefix = 'listener.name.sasl_plaintext.';
   const warningsOf = (settings: Settings): string =>
     load({ listeners: `${base.listeners},SASL_PLAINTEXT://127.0.0.1:9094`, ...settings }).warnings.join('\n');
   const partner = { [`${prefix}sasl.oauthbearer.expected.issuer`]: 'partner' };
   const strict = { [prefix + requiredKey]: 'true' };
-  assert.match(warningsOf(partner), /different issuers.*sasl_plaintext\.jackdaw\.sasl\.oauthbearer\.groups\.prefix/);
+  assert.throws(() => warningsOf(partner), /different issuers.*sasl_plaintext\.jackdaw\.sasl\.oauthbearer\.groups\.prefix/);
   assert.match(warningsOf(strict), /under different rules.*jackdaw\.http\.password\.sources/);
   const harmless = [
     {},
     { ...partner, [`${prefix}jackdaw.sasl.oauthbearer.groups.prefix`]: 'partner/' },
+    { ...partner, [`${prefix}jackdaw.sasl.oauthbearer.groups.prefix`]: '' },
     { ...strict, 'jackdaw.http.password.sources': 'SASL_SSL' },
     { ...strict, [`${prefix}sasl.oauthbearer.expected.audience`]: 'apps' },
   ];
   for (const settings of harmless) assert.doesNotMatch(warningsOf(settings), /listeners SASL_SSL and/);
+});
+
+test('a console with HTTPS rejects a remote provider without TLS, and one without HTTPS only warns', () => {
+  const signOn = { 'jackdaw.console.oidc.client.id': 'console', 'jackdaw.console.oidc.issuer.url': 'http://login.example' };
+  assert.throws(() => load({ ...signOn, 'jackdaw.console.url': 'https://console.example/' }), /provider's https:/);
+  assert.match(
+    load({ ...signOn, 'jackdaw.console.url': 'http://localhost:9644/' }).warnings.join(),
+    /sign-on uses .* without TLS/,
+  );
 });
 
 test('OAuth settings that are ineffective or risky cause a warning', () => {
@@ -172,7 +177,6 @@ test('OAuth settings that are ineffective or risky cause a warning', () => {
     [{ 'sasl.enabled.mechanisms': 'SCRAM-SHA-512' }, /groups\.claim\.name has no effect/],
     [{ [claimKey]: '', 'super.users': 'Group:admins' }, /groups in super\.users have no effect/],
     [{ ...second, [`listener.name.sasl_ssl.${claimKey}`]: '' }, /listener SASL_SSL: .*bypass a DENY/],
-    [{ 'sasl.enabled.mechanisms': 'OAUTHBEARER,SCRAM-SHA-512', 'sasl.oauthbearer.sub.claim.name': 'name' }, /principal\.prefix/],
   ];
   for (const [settings, expected] of cases) assert.match(load(settings).warnings.join('\n'), expected);
   assert.doesNotMatch(load({}).warnings.join('\n'), /oauthbearer/i);

@@ -73,7 +73,7 @@ test('a token is rejected if listeners give it different groups, unless one list
   assert.equal(await whoIs(), null);
   assert.match(lines('"action":"Login"').join(), /give it different .*jackdaw\.http\.password\.sources/);
   const named = await start(context, { ...otherClaim, 'jackdaw.http.password.sources': 'APPS' });
-  assert.equal(await named.whoIs(withoutClaim), 'User:carl');
+  assert.equal(await named.whoIs(withoutClaim), 'User:carl (unknown)');
 });
 
 test('the first listener names the user, as in earlier releases', async (context) => {
@@ -89,7 +89,7 @@ test("another issuer's users and groups have the prefixes of their own listener"
   });
   assert.equal(await whoIs(), 'User:carl ext');
   assert.equal(await whoIs({ iss: 'partner' }), 'User:partner/carl partner/ext');
-  assert.equal(await whoIs({ ...withoutClaim, iss: 'partner' }), 'User:partner/carl');
+  assert.equal(await whoIs({ ...withoutClaim, iss: 'partner' }), 'User:partner/carl partner/(unknown)');
 });
 
 test('a rejected token is reported once with its subject, without waiting for the client to acknowledge it', async () => {
