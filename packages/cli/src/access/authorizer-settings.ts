@@ -43,7 +43,7 @@ export function enforcementWarning(found: Settings): string | null {
   return `ACLs are not enforced on ${brokers} no authorizer yet`;
 }
 
-/** Fetches the brokers' settings and returns a warning if ACLs are not enforced. Null otherwise, or if the configs cannot be read. */
+/** Returns a warning if ACLs are not enforced. Null otherwise, or if the configs cannot be read. */
 export async function fetchEnforcementWarning(cluster: Cluster): Promise<string | null> {
   return enforcementWarning(await authorizers(cluster.probing()).catch((): Settings => new Map()));
 }

@@ -2,10 +2,9 @@
  * The files of `jackdaw scripts install`, laid out like a Kafka distribution: shell launchers in `bin`, batch files in
  * `bin/windows`, and configs in `config`.
  */
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 import type { BrokerConfig } from '@jackdaw/broker';
-import { userStateDirectory } from '../dev/state.ts';
 import { shellQuote } from '../invocation.ts';
 import { alternatives, scripts } from './script-table.ts';
 
@@ -82,7 +81,8 @@ export function sampleNode(home: string, env: Readonly<Record<string, string | u
   // A published port cannot reach a container's loopback address. In the image, the broker puts its data on a volume by itself.
   if (env['JACKDAW_IMAGE']) return { host: '', logDir: '/tmp/kraft-combined-logs' };
   const isTemporary = [tmpdir(), '/tmp'].some((directory) => `${home}${sep}`.startsWith(`${directory}${sep}`));
-  const logDir = isTemporary ? join(userStateDirectory(env), 'kraft-combined-logs') : join(home, 'data');
+  const userData = env['XDG_DATA_HOME'] || join(homedir(), '.local', 'share');
+  const logDir = isTemporary ? join(userData, 'jackdaw', 'kraft-combined-logs') : join(home, 'data');
   return { host: 'localhost', logDir: logDir.replaceAll(sep, '/') };
 }
 
@@ -122,7 +122,8 @@ function loopbackWarnings({ listeners }: BrokerConfig): string[] {
     host !== 'localhost' || advertised === null || /^(localhost|127\..*|::1)$/.test(advertised.host)
       ? []
       : [
-          `listener ${name} advertises ${advertised.host}, but listens only on localhost; for remote clients, put ${name}://:${port} in listeners`,
+          `listener ${name} advertises ${advertised.host}, but listens only on localhost; ` +
+            `for remote clients, put ${name}://:${port} in listeners`,
         ],
   );
 }

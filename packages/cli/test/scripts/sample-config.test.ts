@@ -19,13 +19,8 @@ test('the sample listens on loopback, and keeps its data in the installation', (
   expectSamples(resolve('/opt/my kafka'), {}, 'localhost', '/opt/my kafka/data');
 });
 
-test("an installation in a temporary directory keeps its data in the user's state directory", () => {
-  expectSamples(
-    join(tmpdir(), 'kafka'),
-    { XDG_STATE_HOME: resolve('/state') },
-    'localhost',
-    '/state/jackdaw/kraft-combined-logs',
-  );
+test("an installation in a temporary directory keeps its data in the user's data directory", () => {
+  expectSamples(join(tmpdir(), 'kafka'), { XDG_DATA_HOME: resolve('/share') }, 'localhost', '/share/jackdaw/kraft-combined-logs');
 });
 
 test('advertising another host without listening for it causes a warning with the remedy', () => {

@@ -59,7 +59,7 @@ export function hasRuleOfType(ruleSet: JsonObject | null, type: string): boolean
   return ruleLists.some((list) => rulesIn(ruleSet?.[list]).some((rule) => rule['type'] === type));
 }
 
-/** Returns the field of a `StoredSchema` that names the enabled rules which a serializer executes. Migration rules are for readers. */
+/** Returns the `StoredSchema` field that names the enabled rules of a serializer. Migration rules are for readers. */
 export function writeRulesField(ruleSet: JsonObject | null | undefined): { readonly writeRules?: readonly string[] } {
   if (ruleSet?.['enableAt'] === 'NONE') return {};
   const writeRules = [...rulesIn(ruleSet?.['domainRules']), ...rulesIn(ruleSet?.['encodingRules'])]

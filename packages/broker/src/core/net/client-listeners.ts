@@ -80,7 +80,7 @@ export class ClientListeners {
       for (const connection of listener.connections) {
         const revocation = connection.login?.revocation ?? null;
         if (revocation === null) continue;
-        // A user who deletes itself still gets the response. Any other request is dropped, so that a waiting fetch gets no records.
+        // A user who deletes itself still gets the response. Other requests are dropped, so a waiting fetch gets no records.
         if (connection.isAlteringUsers) connection.closeAfterResponses(revocation);
         else connection.close(revocation);
       }

@@ -14,7 +14,7 @@ export function groupAclWarning({ view, listeners }: BrokerConfig): string | nul
   return hasClaim ? null : `Group: ACLs have no effect until ${groupsClaimKey} is set for a listener with OAUTHBEARER`;
 }
 
-/** Returns null unless a provider's tokens have groups on one listener, and another listener accepts them without reading groups. */
+/** Returns null unless a provider's tokens have groups on one listener, and another listener ignores those groups. */
 export function groupDenyWarning({ view, listeners }: BrokerConfig): string | null {
   const withTokens = listeners
     .filter(({ protocol }) => protocol.startsWith('SASL'))

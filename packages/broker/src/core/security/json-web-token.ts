@@ -132,7 +132,7 @@ function withSubject(error: TokenError, signedClaims: JWTPayload, rules: TokenRu
   return error;
 }
 
-/** If the groups are unknown, this throws or includes `unknownGroups`. Assuming that there are none would bypass a group's DENY. */
+/** If the groups are unknown, this throws or includes `unknownGroups`. Assuming none would bypass a group's DENY. */
 function groupsIn(claims: JWTPayload, name: string, rules: TokenRules): string[] {
   const claim = claimAt(claims, name) ?? null;
   if (claim === null) {

@@ -139,7 +139,7 @@ test('a groups claim that is a string is split only at the configured delimiter,
   }
 });
 
-test('listeners that share group names across issuers are rejected, and those that disagree about the same tokens cause a warning', () => {
+test('listeners that share group names across issuers are rejected, and those that disagree about tokens cause a warning', () => {
   const prefix = 'listener.name.sasl_plaintext.';
   const warningsOf = (settings: Settings): string =>
     load({ listeners: `${base.listeners},SASL_PLAINTEXT://127.0.0.1:9094`, ...settings }).warnings.join('\n');

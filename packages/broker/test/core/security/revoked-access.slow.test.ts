@@ -139,7 +139,7 @@ test('the only super user cannot be deleted, and keeps all its credentials', asy
   const { error } = await removeUser(username);
   assert.equal(error?.code, ErrorCode.POLICY_VIOLATION);
   assert.match(error.message, /No super user could log in/);
-  assert.deepEqual(Object.keys((await listUsers(admin, [username]))[0]?.mechanisms ?? {}), scramMechanismNames);
+  assert.deepEqual(Object.keys((await listUsers(admin, [username]))[0]?.mechanisms ?? {}).toSorted(), scramMechanismNames);
   assert.equal((await deleteUser(admin, { name: username, mechanisms: { 'SCRAM-SHA-256': 4_096 } })).error, undefined);
 });
 
