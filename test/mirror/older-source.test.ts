@@ -1,4 +1,4 @@
-/** Tests mirroring from the oldest supported Kafka, which has neither topic ids nor leader epoch checks, and from an old Jackdaw. */
+/** Tests mirroring from Kafka 1.1, which has neither topic ids nor leader epoch checks, and from an old Jackdaw cluster. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';

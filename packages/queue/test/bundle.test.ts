@@ -9,7 +9,10 @@ const root = fileURLToPath(new URL('../../../../', import.meta.url));
 
 test('the bundle contains the client and the codecs, and no other part of the broker', () => {
   const bundle = readFileSync(new URL('../queue.cjs', import.meta.url), 'utf8');
-  const folders = Array.from(bundle.matchAll(/^\/\/ (?:packages\/|node_modules\/)?(\S+?(?=\/))\S*\.[jt]s$/gm), ([, folder]) => folder);
+  const folders = Array.from(
+    bundle.matchAll(/^\/\/ (?:packages\/|node_modules\/)?(\S+?(?=\/))\S*\.[jt]s$/gm),
+    ([, folder]) => folder,
+  );
   assert.deepEqual(new Set(folders), new Set(['base', 'protocol', 'client', 'queue', 'codecs', 'fastest-levenshtein']));
 });
 
