@@ -25,6 +25,8 @@ for (const release of storedReleases) {
     await cluster.serve(...cluster.nodeIds.map((id) => cluster.settings(id)));
     assert.equal((await levelsOf(cluster)).get('jackdaw.version'), minJackdawLevel);
     await checkData(cluster, 200);
+    const isRaiseLogged = cluster.brokers.some(({ output }) => output.includes('feature level changed'));
+    assert.equal(isRaiseLogged, !cluster.isSince('0.8.0'));
     if (cluster.isSince('0.3.0')) await checkMirror(cluster);
     await retryUntil('the cluster is healthy', () => cluster.run('cluster health --exit-code'), waiting);
     if (cluster.isSince('0.4.0')) await retryUntil('the backup goes on', () => cluster.run('backup status --exit-code'), waiting);

@@ -14,7 +14,7 @@ import { missingQueueMarks } from '../queues.ts';
 import { encodeRecord, joinFrames } from '../record-codec.ts';
 import type { MetadataRecord } from '../records.ts';
 import { apiError } from './api-error.ts';
-import { bootstrapRecords } from './bootstrap.ts';
+import { bootstrapEvents, bootstrapRecords } from './bootstrap.ts';
 import { Balancer } from './balancer.ts';
 import { BrokerHeartbeats } from './broker-heartbeats.ts';
 import { BrokerReachability } from './broker-reachability.ts';
@@ -149,7 +149,7 @@ export class ActiveController {
   bootstrap(clusterId: string, moment: ControllerMoment): ControllerDecision {
     const records = bootstrapRecords(this.#image, clusterId, this.#context(moment, newestVersion));
     const parts = splitIntoEntries(records, this.#maxEntryBytes);
-    return this.#propose({ records, response: null, events: [] }, parts, moment);
+    return this.#propose({ records, response: null, events: bootstrapEvents(this.#image) }, parts, moment);
   }
 
   /**

@@ -8,6 +8,7 @@ import { buggify } from '@jackdaw/base';
 import { minIsrKey } from '@jackdaw/protocol';
 import {
   isBelowMinLevel,
+  jackdawLevel,
   jackdawVersionFeature,
   kraftVersionFeature,
   minJackdawLevel,
@@ -16,6 +17,7 @@ import {
 } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { clusterIdConfig, configResourceTypes, type FeatureLevelRecord, type MetadataRecord } from '../records.ts';
+import type { ControllerEvent } from './events.ts';
 import type { ControllerContext } from './operation.ts';
 import { staticMinIsrRecord } from './store-min-isr.ts';
 import { missingTierRecords } from './tiers.ts';
@@ -53,4 +55,11 @@ export function bootstrapRecords(image: MetadataImage, clusterId: string, contex
  */
 function minLevelRecords(image: MetadataImage): MetadataRecord[] {
   return isBelowMinLevel(image) ? [{ type: 'featureLevel', name: jackdawVersionFeature, featureLevel: minJackdawLevel }] : [];
+}
+
+/** Reports the automatic raise, which cannot be undone. `image` is the metadata before it. */
+export function bootstrapEvents(image: MetadataImage): ControllerEvent[] {
+  if (!isBelowMinLevel(image)) return [];
+  const previousLevel = jackdawLevel(image);
+  return [{ type: 'feature-level-changed', feature: jackdawVersionFeature, newLevel: minJackdawLevel, previousLevel }];
 }
