@@ -195,10 +195,12 @@ test("a resend is throttled by the user's produce quota, and still sends every r
   assert.deepEqual(await cluster.values('throttled'), values);
 });
 
-test("a preview warns if the destination's retention would delete records that keep their timestamps", async () => {
+test("a preview warns of kept timestamps in the wrong unit, but not of those beyond the destination's retention", async () => {
   await cluster.createTopic('brief', { configs: { 'retention.ms': '30000' } });
-  const warningOf = async (to: string, keepTimestamps: boolean): Promise<string | undefined> =>
-    (await resend('orders', { to, keepTimestamps }, 'dryRun=1')).warning;
-  assert.match((await warningOf('brief', true)) ?? '', /brief has retention.ms=30000/);
-  assert.deepEqual([await warningOf('brief', false), await warningOf('copy', true)], [undefined, undefined]);
+  await cluster.createTopic('seconds');
+  await cluster.produce('seconds', [{ value: 'x', timestamp: 1_700_000_000 }]);
+  const warningOf = async (from: string, keepTimestamps: boolean): Promise<string | undefined> =>
+    (await resend(from, { to: 'brief', keepTimestamps }, 'dryRun=1')).warning;
+  assert.match((await warningOf('seconds', true)) ?? '', /if it is in seconds/);
+  assert.deepEqual([await warningOf('seconds', false), await warningOf('orders', true)], [undefined, undefined]);
 });

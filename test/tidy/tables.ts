@@ -136,15 +136,17 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
       ['files', ['disk']],
       ['segment', ['files', 'disk']],
       ['epochs', ['files', 'disk']],
+      ['arrivals', ['files', 'disk']],
       ['producers', ['segment', 'files', 'disk']],
       ['reading', ['epochs', 'segment', 'disk', 'log-config']],
       ['journal', ['files', 'disk']],
-      ['flush', ['journal', 'producers', 'epochs', 'segment', 'files', 'disk', 'log-config']],
+      ['flush', ['arrivals', 'journal', 'producers', 'epochs', 'segment', 'files', 'disk', 'log-config']],
       ['recovery', ['journal', 'producers', 'epochs', 'segment', 'files', 'disk', 'log-config']],
       ['compaction', ['reading', 'producers', 'epochs', 'segment', 'files', 'disk', 'log-config']],
       [
         'partition',
         [
+          'arrivals',
           'compaction',
           'recovery',
           'flush',

@@ -42,13 +42,14 @@ test('produce restores what consume exports, including records with a schema', a
   assert.match((await run('produce copy -f json', decoded)).stderr, /line 1: the record was decoded[^]*--raw/);
 });
 
-test('an import skips blank lines, and warns once of records that retention will delete', async () => {
+test('an import skips blank lines, and warns once of timestamps in seconds, but not of old ones', async () => {
   await cluster.createTopic('imported', { configs: { 'retention.ms': '3600000' } });
   const lineOf = (hoursAgo: number): string =>
     JSON.stringify({ value: { hoursAgo }, timestamp: Date.now() - hoursAgo * 3_600_000 });
-  const { code, stderr } = await run('produce imported -f json', [lineOf(0), ' \t', lineOf(2), lineOf(3)].join('\n'));
+  const inSeconds = JSON.stringify({ value: 'x', timestamp: 1_700_000_000 });
+  const { code, stderr } = await run('produce imported -f json', [lineOf(0), ' \t', lineOf(2), inSeconds, inSeconds].join('\n'));
   assert.equal(code, 0);
-  assert.match(stderr, /^warning: line 3: retention will soon delete .*retention.ms=3600000.*\nproduced 3 record/);
+  assert.match(stderr, /^warning: line 4: .*if it is in seconds, write 1700000000000\nproduced 4 record/);
   assert.match((await run('produce imported -f csv')).stderr, /CSV cannot be imported/);
 });
 

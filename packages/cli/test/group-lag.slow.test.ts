@@ -126,12 +126,21 @@ test('deleted records cause a warning, and the oldest remaining record counts', 
   await expectLag('trimmed', { lag: 3, hours: 2, warnings: ['deleted'] });
 });
 
-test('unread records near the end of their retention cause a warning', async () => {
-  await prepare('expiring', [9], 0, { 'retention.ms': String(10 * hourMs) });
-  const { stderr } = await run('group describe expiring');
+test('unread records near the end of their retention cause a warning, which counts from their arrival', async (t) => {
+  const own = await startCluster({ topics: { expiring: { configs: { 'retention.ms': String(10 * hourMs) } } } });
+  t.after(() => own.stop());
+  const ownClient = await own.client();
+  const commitAt = (offset: number) =>
+    commitOffsets(ownClient, 'expiring', { offsets: [{ topic: 'expiring', partition: 0, offset }] });
+  const warnings = async () => (await describeGroupLag(ownClient, 'expiring'))?.warnings;
+  await own.produce('expiring', [{ value: 'x', timestamp: Date.now() - 9 * hourMs }]);
+  await commitAt(0);
+  assert.deepEqual(await warnings(), []);
+  own.advanceTime('550m');
+  const { stderr } = await jackdaw(['group', 'describe', 'expiring', '-b', own.bootstrapServers]);
   assert.match(stderr, /warning: records in expiring-0 that expiring has not read expire in 5\dm/);
-  await commit('expiring', 1);
-  assert.deepEqual((await describeGroupLag(client, 'expiring'))?.warnings, []);
+  await commitAt(1);
+  assert.deepEqual(await warnings(), []);
 });
 
 test('a delayed record counts from when it became due', async () => {

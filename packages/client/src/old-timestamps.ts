@@ -1,13 +1,20 @@
 /**
- * Warnings about timestamps, for the commands and pages that write records with their original timestamps. A broker accepts a
- * record that is older than the topic's retention, and deletes it at the next retention check.
+ * Warnings about timestamps, for the commands and pages that write records with their original timestamps. Apache Kafka accepts a
+ * record that is older than the topic's retention, and deletes it at the next retention check. So does Jackdaw below
+ * `jackdaw.version` 8.
  */
 import { describeConfigs } from './admin/configs.ts';
+import { describeFeatures } from './admin/features.ts';
 import type { Cluster } from './cluster.ts';
 
-/** A topic's effective configs. Null if the user is not allowed to read them. */
-export type RetentionConfigs = ReadonlyMap<string, string> | null;
+export interface RetentionConfigs {
+  /** The topic's effective configs. Null if the user is not allowed to read them. */
+  readonly configs: ReadonlyMap<string, string> | null;
+  /** Whether the cluster keeps a record for `retention.ms` from its arrival, however old its timestamp is. */
+  readonly countsFromArrival: boolean;
+}
 
+const arrivalTimesLevel = 8;
 const keys = ['retention.ms', 'cleanup.policy', 'message.timestamp.type'];
 const defaultRetentionMs = 7 * 86_400_000;
 /** A record counts as about to expire in the last tenth of its retention time. This caps the length of that period. */
@@ -15,14 +22,24 @@ const maxMarginMs = 3_600_000;
 
 export async function readRetentionConfigs(cluster: Cluster, topic: string): Promise<RetentionConfigs> {
   const [described] = await describeConfigs(cluster.probing(), [{ type: 'topic', name: topic }], { keys });
-  if (described === undefined || described.error !== undefined) return null;
-  return new Map(described.entries.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])));
+  const isKnown = described !== undefined && described.error === undefined;
+  const configs = isKnown
+    ? new Map(described.entries.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
+    : null;
+  return { configs, countsFromArrival: await retainsFromArrival(cluster) };
+}
+
+async function retainsFromArrival(cluster: Cluster): Promise<boolean> {
+  const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
+  return features.some(({ name, level }) => name === 'jackdaw.version' && level >= arrivalTimesLevel);
 }
 
 /** Returns a warning if a record with this timestamp would soon be deleted, or if the timestamp has the wrong unit. */
-export function oldTimestampWarning(topic: string, configs: RetentionConfigs, timestamp: number, nowMs: number): string | null {
+export function oldTimestampWarning(topic: string, retention: RetentionConfigs, timestamp: number, nowMs: number): string | null {
+  const { configs, countsFromArrival } = retention;
   if (timestamp < 0 || configs?.get('message.timestamp.type') === 'LogAppendTime') return null;
   const unitWarning = timestampUnitWarning(timestamp);
+  if (countsFromArrival) return unitWarning;
   const retentionMs = Number(configs?.get('retention.ms') ?? defaultRetentionMs);
   const isDeleting = retentionMs >= 0 && (configs?.get('cleanup.policy') ?? 'delete').includes('delete');
   if (!isDeleting || nowMs - timestamp < retentionMs - Math.min(maxMarginMs, retentionMs / 10)) return unitWarning;

@@ -6,8 +6,9 @@ import { oldTimestampWarning, timestampUnitWarning } from '../src/old-timestamps
 const nowMs = Date.parse('2026-01-31T12:00Z');
 const dayMs = 86_400_000;
 
-function warningOf(timestamp: number, configs: Readonly<Record<string, string>> = {}): string {
-  return oldTimestampWarning('t', new Map(Object.entries({ 'retention.ms': String(dayMs), ...configs })), timestamp, nowMs) ?? '';
+function warningOf(timestamp: number, overrides: Readonly<Record<string, string>> = {}, countsFromArrival = false): string {
+  const configs = new Map(Object.entries({ 'retention.ms': String(dayMs), ...overrides }));
+  return oldTimestampWarning('t', { configs, countsFromArrival }, timestamp, nowMs) ?? '';
 }
 
 test('a record that has expired or is about to gets a warning', () => {
@@ -25,9 +26,15 @@ test('a topic that keeps or restamps old records gets no warning', () => {
     assert.equal(warningOf(0, configs), '');
 });
 
+test('a cluster that counts retention from the arrival gets only the warning about units', () => {
+  assert.equal(warningOf(nowMs - 2 * dayMs, {}, true), '');
+  assert.match(warningOf(nowMs / 1000, {}, true), /write 1769860800000$/);
+});
+
 test('configs that cannot be read are reported as unknown', () => {
-  assert.match(oldTimestampWarning('t', null, nowMs - 8 * dayMs, nowMs) ?? '', /cannot be read/);
-  assert.equal(oldTimestampWarning('t', null, nowMs - dayMs, nowMs), null);
+  const unknown = { configs: null, countsFromArrival: false };
+  assert.match(oldTimestampWarning('t', unknown, nowMs - 8 * dayMs, nowMs) ?? '', /cannot be read/);
+  assert.equal(oldTimestampWarning('t', unknown, nowMs - dayMs, nowMs), null);
 });
 
 test('a timestamp in another unit gets its spelling in milliseconds, whatever the retention', () => {

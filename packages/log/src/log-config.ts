@@ -12,6 +12,11 @@ export interface LogConfig {
   indexIntervalBytes: number;
   /** −1 disables time-based retention. */
   retentionMs: number;
+  /**
+   * How precisely the leader records when batches arrive, if that is later than their timestamps (`arrivals/arrival-times.ts`).
+   * If unset, it records nothing.
+   */
+  arrivalResolutionMs?: number;
   /** −1 disables size-based retention. */
   retentionBytes: number;
   /**

@@ -19,6 +19,7 @@ export {
   encodeManifest,
   pieceIndexFor,
   tierEndOf,
+  withArrival,
   type Manifest,
   type Piece,
   type PieceId,

@@ -27,6 +27,8 @@ export interface Piece extends PieceId {
   readonly maxTimestamp: number;
   /** The wall-clock time by which the uploading broker had appended all of the batches. */
   readonly lastAppendMs: number;
+  /** The time by which the batches with old timestamps had arrived, if there are any. Requires `jackdaw.version` 8 (B24). */
+  readonly arrivalMs?: number;
   /** The CRC of the object's last batch, which a new leader compares with its log (H3). */
   readonly lastBatchCrc: number;
   readonly isTruncated: boolean;
@@ -91,21 +93,34 @@ export function encodeManifest(manifest: Manifest): Uint8Array {
     writeEpochs(writer, manifest.epochs);
     writeList(writer, manifest.pieces, (piece) => writePiece(writer, piece));
     writeList(writer, manifest.retired, (piece) => writeRetired(writer, piece));
+    // The arrival times come last, and only if a piece has one. Without them, the manifest is that of release 0.8.0.
+    if (manifest.pieces.some(({ arrivalMs }) => arrivalMs !== undefined)) {
+      for (const { arrivalMs = -1 } of manifest.pieces) writer.float64(arrivalMs);
+    }
   });
 }
 
 /** Decodes a manifest object. Throws TierFormatError if it is corrupt or was written by a newer release. */
 export function decodeManifest(bytes: Uint8Array): Manifest {
-  return decodeEnvelope(format, bytes, (reader) => ({
-    quorumGeneration: reader.int32(),
-    leaderEpoch: reader.int32(),
-    revision: reader.int64(),
-    startOffset: reader.int64(),
-    copiedEndOffset: reader.int64(),
-    epochs: readEpochs(reader),
-    pieces: readList(reader, pieceBytes, () => readPiece(reader)),
-    retired: readList(reader, retiredBytes, () => readRetired(reader)),
-  }));
+  return decodeEnvelope(format, bytes, (reader) => {
+    const manifest = {
+      quorumGeneration: reader.int32(),
+      leaderEpoch: reader.int32(),
+      revision: reader.int64(),
+      startOffset: reader.int64(),
+      copiedEndOffset: reader.int64(),
+      epochs: readEpochs(reader),
+      pieces: readList(reader, pieceBytes, () => readPiece(reader)),
+      retired: readList(reader, retiredBytes, () => readRetired(reader)),
+    };
+    if (reader.remaining === 0) return manifest;
+    return { ...manifest, pieces: manifest.pieces.map((piece) => withArrival(piece, reader.float64())) };
+  });
+}
+
+/** An `arrivalMs` of −1 means that the piece has no batch with old timestamps. */
+export function withArrival(piece: Piece, arrivalMs: number): Piece {
+  return arrivalMs < 0 ? piece : { ...piece, arrivalMs };
 }
 
 function writePiece(writer: Writer, piece: Piece): void {

@@ -25,6 +25,8 @@ export interface LocalSegment {
   /** −1 if no batch has a timestamp. */
   readonly maxTimestamp: number;
   readonly lastAppendMs: number;
+  /** The time by which the batches with old timestamps had arrived. Unset or −1 if there are none. */
+  readonly arrivalMs?: number;
 }
 
 /** The leader's disk at one point in time. */
@@ -148,8 +150,8 @@ type Part = Omit<LocalSegment, 'baseOffset'>;
  * Returns a piece's size and timestamps for the retention rules. A truncated piece counts as 0 bytes, because the size of its
  * remaining records is unknown and retention should err on the side of keeping records.
  */
-function partOfPiece({ endOffset, dataBytes, maxTimestamp, lastAppendMs, isTruncated }: Piece): Part {
-  return { endOffset, sizeBytes: isTruncated ? 0 : dataBytes, maxTimestamp, lastAppendMs };
+function partOfPiece({ endOffset, dataBytes, maxTimestamp, lastAppendMs, arrivalMs = -1, isTruncated }: Piece): Part {
+  return { endOffset, sizeBytes: isTruncated ? 0 : dataBytes, maxTimestamp, lastAppendMs, arrivalMs };
 }
 
 /**
@@ -160,17 +162,21 @@ function partOfPiece({ endOffset, dataBytes, maxTimestamp, lastAppendMs, isTrunc
 function untieredParts(manifest: Manifest, { segments, cleanupLimit }: LocalLog): Part[] {
   return segments
     .filter(({ endOffset }) => endOffset > tierEndOf(manifest))
-    .map(({ baseOffset, endOffset, sizeBytes, maxTimestamp, lastAppendMs }) => ({
+    .map(({ baseOffset, endOffset, sizeBytes, maxTimestamp, lastAppendMs, arrivalMs = -1 }) => ({
       endOffset,
       sizeBytes: baseOffset < manifest.copiedEndOffset || baseOffset >= cleanupLimit ? 0 : sizeBytes,
       maxTimestamp: Math.max(maxTimestamp, lastAppendMs),
       lastAppendMs,
+      arrivalMs,
     }));
 }
 
-/** A timestamp that is missing or in the future is replaced by the time of the last append, so that the part still expires. */
-function ageMs({ maxTimestamp, lastAppendMs }: Part, nowMs: number): number {
-  return Math.max(0, nowMs - (maxTimestamp >= 0 && maxTimestamp <= nowMs ? maxTimestamp : lastAppendMs));
+/**
+ * Counts from the later of the part's timestamps and its arrival (B24). A timestamp that is missing or in the future is replaced
+ * by the time of the last append, so that the part still expires.
+ */
+function ageMs({ maxTimestamp, lastAppendMs, arrivalMs = -1 }: Part, nowMs: number): number {
+  return Math.max(0, nowMs - Math.max(arrivalMs, maxTimestamp >= 0 && maxTimestamp <= nowMs ? maxTimestamp : lastAppendMs));
 }
 
 function isExpired(part: Part, nowMs: number, retentionMs: number): boolean {

@@ -27,6 +27,13 @@ const threePieces = manifestOf(writer, pieceOf(0, 100), pieceOf(100, 200), piece
 const claim = (found: Manifest, log: LeaderLog): Manifest => claimManifest(found, log, divergenceOf(found, log));
 const rangesOf = ({ pieces }: Manifest): string => pieces.map(({ baseOffset, endOffset }) => `${baseOffset}-${endOffset}`).join();
 
+test('arrival times survive encoding, and add nothing to a manifest that has none', () => {
+  const plain = withPiece(threePieces, pieceOf(300, 400), writer);
+  const late = withPiece(threePieces, pieceOf(300, 400, { arrivalMs: 900 }), writer);
+  assert.deepEqual(decodeManifest(encodeManifest(late)), late);
+  assert.equal(encodeManifest(late).length - encodeManifest(plain).length, 8 * late.pieces.length);
+});
+
 test('a manifest survives encoding, and every flipped bit or missing byte is detected', () => {
   const manifest = withStart(withPiece(threePieces, pieceOf(300, 400, { maxTimestamp: 2 ** 63 }), writer), 120, writer);
   const bytes = encodeManifest(manifest);

@@ -90,6 +90,15 @@ test('a piece with a timestamp in the future expires by the time of its last app
   assert.equal(logStartOf(manifest, log, settings({ retentionMs: 899 })), 100);
 });
 
+test('B24: pieces and segments expire by their arrival if that is later than their timestamps', () => {
+  const manifest = manifestOf(writer, pieceOf(0, 100, { maxTimestamp: 1, arrivalMs: 600 }));
+  assert.equal(logStartOf(manifest, log, settings({ retentionMs: 400 })), 0);
+  assert.equal(logStartOf(manifest, log, settings({ retentionMs: 399 })), 100);
+  const late = { ...log, segments: log.segments.map((segment) => ({ ...segment, arrivalMs: 950 })) };
+  assert.equal(logStartOf(manifest, late, settings({ retentionMs: 50 })), 100);
+  assert.equal(logStartOf(manifest, late, settings({ retentionMs: 49 })), 400);
+});
+
 test('a time index alone does not expire a segment that the tier lacks', () => {
   const segments = log.segments.map((segment) => ({ ...segment, maxTimestamp: 1 }));
   assert.equal(logStartOf(manifestOf(writer), { ...log, segments }, settings({ retentionMs: 500 })), 0);

@@ -328,6 +328,7 @@ const plainPush: PartitionPush = {
   batches: [],
   producers: null,
   delivery: null,
+  arrivalTimes: null,
 };
 
 const pushes: readonly PartitionPush[][] = [

@@ -12,6 +12,7 @@ import {
   configResourceTypes,
   directoryIds,
   directoryOf,
+  jackdawVersionFeature,
   leaderRecovering,
   type MetadataDelta,
   type MetadataImage,
@@ -98,6 +99,8 @@ export class MetadataPublisher {
     for (const { resourceType } of delta.changedConfigs.values()) {
       if (resourceType === configResourceTypes.broker) this.#replaceBrokerConfig(image);
     }
+    // The level decides whether the logs record arrival times.
+    if (delta.changedFeatures.has(jackdawVersionFeature)) this.#defaultsChanged.begin();
     for (const topicName of delta.reconfiguredTopics()) {
       broker.topicConfigs.forget(topicName);
       // Skip a deleted topic. Its configs are gone, so its replicas would get the default retention before they are removed.

@@ -1,6 +1,6 @@
 /** Warns if a restored topic's retention will delete the restored records, which keep their timestamps. */
 import { abridged } from '@jackdaw/base';
-import { oldTimestampWarning, previewTopicConfigs, type Cluster, type NewTopic } from '@jackdaw/client';
+import { oldTimestampWarning, previewTopicConfigs, readRetentionConfigs, type Cluster, type NewTopic } from '@jackdaw/client';
 import type { Output } from '../output/output.ts';
 
 /** Returns a function that checks a record's timestamp, and warns at most once. `topic` has the final configs. */
@@ -13,15 +13,17 @@ export async function openRetentionCheck(
   // Evaluate retention as for CreateTime. The restored records keep their old timestamps even if the topic uses LogAppendTime
   // afterwards.
   const configs = known && new Map([...known, ['message.timestamp.type', 'CreateTime']]);
+  const { countsFromArrival } = await readRetentionConfigs(cluster, topic.name);
   const nowMs = Date.now();
   let checkedFromMs = Infinity;
   let hasWarned = false;
   return (timestamp) => {
     if (hasWarned || timestamp < 0 || timestamp >= checkedFromMs) return;
     checkedFromMs = timestamp;
-    const warning = oldTimestampWarning(topic.name, configs, timestamp, nowMs);
+    const warning = oldTimestampWarning(topic.name, { configs, countsFromArrival }, timestamp, nowMs);
     hasWarned = warning !== null;
-    if (warning !== null) out.warn(`${warning}. For a restore, add --topic-config retention.ms=-1`);
+    if (warning === null) return;
+    out.warn(countsFromArrival ? warning : `${warning}. For a restore, add --topic-config retention.ms=-1`);
   };
 }
 

@@ -59,7 +59,7 @@ async function resend(call: Call): Promise<ResendResult> {
       destination: destination.name,
       keepPartitions,
       keepTimestamps,
-      checkTimestamp: (timestamp) => oldTimestampWarning(destination.name, configs, timestamp, host.clock.wallMs()),
+      checkTimestamp: (timestamp) => configs && oldTimestampWarning(destination.name, configs, timestamp, host.clock.wallMs()),
       send: isOn(call.query, 'dryRun') ? null : (record) => producers.send(cluster, record, { mayWrite: true }),
       clock: host.clock,
       scope,

@@ -44,6 +44,8 @@ export const salvageLossesFile = `lost${salvageSuffix}`;
 export const discardedBatchesFile = 'discarded-batches';
 /** Jackdaw-specific: holds a log's part of the journal if recovery failed to restore it. The partition is offline meanwhile. */
 export const unrestoredBatchesFile = 'unrestored-batches';
+/** Jackdaw-specific: holds when the batches with old timestamps arrived. */
+export const arrivalTimesFile = '.jackdaw-arrival-times';
 export const leaderEpochFile = 'leader-epoch-checkpoint';
 export const recoveryPointFile = 'recovery-point-offset-checkpoint';
 export const logStartOffsetFile = 'log-start-offset-checkpoint';

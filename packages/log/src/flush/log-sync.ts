@@ -7,6 +7,8 @@
  * in a later segment is acknowledged.
  */
 
+import { writeArrivalTimes } from '../arrivals/arrival-times-file.ts';
+import type { ArrivalTimes } from '../arrivals/arrival-times.ts';
 import { isTransientError } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import { writeEpochsOfRecords, writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
@@ -23,6 +25,7 @@ export interface StoredLog {
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochCache;
   readonly producers: ProducerState;
+  readonly arrivals: ArrivalTimes;
 }
 
 /** Syncs everything written before the call. Skips unchanged segments that lie entirely below `syncedOffset`. */
@@ -31,20 +34,21 @@ export function syncFiles(log: StoredLog, syncedOffset: number): Promise<void> {
 }
 
 /** Whether appends to the active segment are the only change since the last sync, as they are for nearly every sync. */
-export function hasOnlyGrown({ segments, producers }: StoredLog, syncedOffset: number): boolean {
+export function hasOnlyGrown({ segments, producers, arrivals }: StoredLog, syncedOffset: number): boolean {
   if (syncedOffset < segments.active.baseOffset || segments.context.directory.hasUnsyncedNames) return false;
-  if (producers.snapshots.hasUnsynced) return false;
+  if (producers.snapshots.hasUnsynced || arrivals.isDirty) return false;
   for (const { isActive, hasUnsavedIndexes, hasUnsavedSize, hasUnsyncedTruncation } of segments.all) {
     if (hasUnsavedSize || hasUnsyncedTruncation || (hasUnsavedIndexes && !isActive)) return false;
   }
   return true;
 }
 
-async function syncAllFiles({ segments, epochs, producers }: StoredLog, syncedOffset: number): Promise<void> {
+async function syncAllFiles({ segments, epochs, producers, arrivals }: StoredLog, syncedOffset: number): Promise<void> {
   const { directory } = segments.context;
   // Copy the list, because the log may roll or be truncated during the sync.
   const firstUnsynced = segments.indexFor(syncedOffset);
   const unsynced = segments.all.filter((segment, index) => index >= firstUnsynced || segment.hasUnsyncedTruncation);
+  if (arrivals.isDirty) await writeArrivalsIfRoom(arrivals, segments);
   for (const segment of [...segments.all]) if (!segment.isActive) await saveIndexes(segment);
   const sealed = segments.all.filter((segment) => segment.hasUnsavedSize);
   // Recovery will not scan the rolled segments again, so their epochs must be checkpointed.
@@ -61,6 +65,15 @@ async function syncAllFiles({ segments, epochs, producers }: StoredLog, syncedOf
 async function writeEpochsIfRoom(epochs: LeaderEpochCache, { context }: SegmentList): Promise<void> {
   try {
     await writeLeaderEpochs(epochs, context.directory);
+  } catch (error) {
+    if (!isTransientError(error)) throw error;
+  }
+}
+
+/** A full disk does not fail the sync. The next sync tries again. */
+async function writeArrivalsIfRoom(arrivals: ArrivalTimes, { context }: SegmentList): Promise<void> {
+  try {
+    await writeArrivalTimes(arrivals, context.directory);
   } catch (error) {
     if (!isTransientError(error)) throw error;
   }
@@ -94,8 +107,9 @@ async function saveSize(segment: Segment, segments: SegmentList): Promise<void> 
  * broker's logs are unchanged or small, and need no sync here.
  */
 export async function saveForClose(log: StoredLog, maxUnindexedBytes: number): Promise<void> {
-  const { segments, epochs, producers } = log;
+  const { segments, epochs, producers, arrivals } = log;
   const { fs, directory } = segments.context;
+  if (arrivals.isDirty) await writeArrivalsIfRoom(arrivals, segments);
   await writeEpochsOfRecords(epochs, directory, segments.endOffset);
   const isSaved = hasUnsavedFiles(log) && !needsNoFiles(log, maxUnindexedBytes);
   const isSynced = isSaved && !isCheapToRebuild(segments);

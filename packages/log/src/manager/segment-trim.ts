@@ -53,13 +53,14 @@ export async function trimFirstSegment(log: PartitionLog, options: TrimOptions):
 
 /** Returns the first offset that `retention.ms` keeps, or 0 if the first segment's timestamps do not determine it. */
 async function firstUnexpired(log: PartitionLog, endOffset: Offset, { nowMs, expiryLimit }: RetentionLimits): Promise<Offset> {
-  const { isDelete, retentionMs } = log.config;
+  const { isDelete, retentionMs, arrivalResolutionMs } = log.config;
   if (!isDelete || retentionMs < 0) return 0;
   // The search skips records without a timestamp, which may be new.
   const oldest = await log.offsetForTimestamp(0, endOffset);
   if (oldest === null || oldest.timestamp >= nowMs - retentionMs) return 0;
   const found = await log.offsetForTimestamp(nowMs - retentionMs, endOffset);
-  return Math.min(found?.offset ?? 0, expiryLimit);
+  const arrivedSince = log.current.arrivals.firstOffsetSince(nowMs - retentionMs, nowMs, arrivalResolutionMs);
+  return Math.min(found?.offset ?? 0, arrivedSince, expiryLimit);
 }
 
 /** Returns an offset in the first segment from which the log has at least `retention.bytes`, or 0. */

@@ -59,6 +59,7 @@ export class Lockstep implements LockstepCopy {
     this.#change(() => {
       this.#copy.updateConfig(config);
       this.#copy.current.epochs.adopt(epochs.entries);
+      this.#copy.adoptArrivalMarks(this.#source.arrivals.marks);
       this.#copy.advanceLogStartOffset(startOffset, endOffset);
     });
     return !this.isDetached;
@@ -80,7 +81,12 @@ export class Lockstep implements LockstepCopy {
   }
 
   onAppended(batches: Uint8Array): void {
-    if (this.#buffered === null) return this.#change(() => void this.#copy.appendAsFollower(batches));
+    if (this.#buffered === null) {
+      return this.#change(() => {
+        this.#copy.adoptArrivalMarks(this.#source.arrivals.marks);
+        this.#copy.appendAsFollower(batches);
+      });
+    }
     // Copy the bytes, because on a follower they are in a receive buffer that will be reused.
     this.#buffered.push(new Uint8Array(batches));
     this.#bufferedBytes += batches.length;

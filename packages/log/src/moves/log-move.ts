@@ -78,6 +78,7 @@ export class LogMove {
       const damage = await this.#catchUp();
       if (damage !== null) return { kind: 'corrupt', baseOffset: damage };
       if (!this.#shouldContinue()) break;
+      copy.adoptArrivalMarks(log.arrivalMarks);
       // Flush now, so that the sync during lockstep, which delays acknowledgements, is short.
       await copy.flush();
       const lockstep = new Lockstep(log.current, copy, this.#options.onDurable);

@@ -82,6 +82,10 @@ export function appendLeader(log: GrowingLog, batches: Uint8Array, options: Lead
     if (rejection !== null) return rejection;
   }
   log.epochs.assign(options.leaderEpoch, segments.endOffset);
+  const { arrivalResolutionMs } = config;
+  if (arrivalResolutionMs !== undefined && options.nowMs - group.maxTimestamp > arrivalResolutionMs) {
+    log.arrivals.onLateBatch(segments.endOffset, options.nowMs, arrivalResolutionMs, segments.startOffset);
+  }
   if (prefix !== undefined && prefixGroup !== null) {
     rollIfFull(log, prefixGroup, { nowMs: options.nowMs });
     writeGroup(log, prefix, { group: prefixGroup, updates: new ProducerUpdates(), nowMs: options.nowMs, isForReaders: true });

@@ -8,7 +8,7 @@ import { sometimes } from '@jackdaw/base';
 import type { Clock, Offset } from '@jackdaw/base';
 import { StorageError } from '../disk/fs.ts';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
-import { confirmTimestamp, segmentAge } from '../segment/segment-age.ts';
+import { confirmTimestamp, segmentAge, type SegmentAge } from '../segment/segment-age.ts';
 import type { Segment } from '../segment/segment.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 import { rollAt, type RollingLog } from './rolling.ts';
@@ -99,10 +99,28 @@ function hasDurableName({ segments, durable }: RetainedLog, baseOffset: Offset):
  * Returns the first segment that looks expired, but only according to its time index. That index has no checksum, so the
  * timestamp must be confirmed before the segment is deleted.
  */
-function firstUnconfirmed({ segments, config }: RetainedLog, { nowMs }: RetentionLimits): Segment | null {
+function firstUnconfirmed(log: RetainedLog, { nowMs }: RetentionLimits): Segment | null {
+  const { segments, config } = log;
   if (!config.isDelete || config.retentionMs < 0) return null;
-  const first = segments.all.find((segment) => segmentAge(segment, nowMs, config.retentionMs) !== 'expired');
-  return first !== undefined && segmentAge(first, nowMs, config.retentionMs) === 'unconfirmed' ? first : null;
+  const first = segments.all.find((segment) => ageOf(log, segment, nowMs) !== 'expired');
+  return first !== undefined && ageOf(log, first, nowMs) === 'unconfirmed' ? first : null;
+}
+
+/** A segment expires only once its arrival is as old as `retention.ms` too (B24). */
+function ageOf(log: RetainedLog, segment: Segment, nowMs: number): SegmentAge {
+  const { retentionMs } = log.config;
+  const arrivalMs = segmentArrivalMs(log, segment, nowMs);
+  return arrivalMs >= 0 && nowMs - arrivalMs <= retentionMs ? 'retained' : segmentAge(segment, nowMs, retentionMs);
+}
+
+/** Returns the time by which the segment's late batches had arrived, or −1 if it has none. */
+export function segmentArrivalMs(
+  { segments, arrivals, config }: Pick<RetainedLog, 'segments' | 'arrivals' | 'config'>,
+  { baseOffset }: Pick<Segment, 'baseOffset'>,
+  nowMs: number,
+): number {
+  const endOffset = segments.at(segments.indexFor(baseOffset) + 1)?.baseOffset ?? segments.endOffset;
+  return arrivals.arrivalMsOf(baseOffset, endOffset, nowMs, config.arrivalResolutionMs);
 }
 
 /** Applies `retention.ms`, `retention.bytes` and the log start offset. */
@@ -116,8 +134,7 @@ function deleteOldSegments(log: RetainedLog, limits: RetentionLimits): Retained 
   if (config.isDelete && retentionBytes >= 0) rules.push(isExcess(log, limits));
   if (config.isDelete && retentionMs >= 0) {
     rules.push(
-      (segment, next) =>
-        (next?.baseOffset ?? segments.endOffset) <= expiryLimit && segmentAge(segment, nowMs, retentionMs) === 'expired',
+      (segment, next) => (next?.baseOffset ?? segments.endOffset) <= expiryLimit && ageOf(log, segment, nowMs) === 'expired',
     );
   }
   let deletedSegments = 0;

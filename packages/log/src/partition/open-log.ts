@@ -9,6 +9,8 @@
 import type { Clock, Offset } from '@jackdaw/base';
 import type { Codecs } from '@jackdaw/protocol';
 import { basename } from 'node:path';
+import { loadArrivalTimes } from '../arrivals/arrival-times-file.ts';
+import type { ArrivalTimes } from '../arrivals/arrival-times.ts';
 import { StorageError } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import type { Gap } from '../files/gap-markers.ts';
@@ -43,6 +45,7 @@ export class OpenLog {
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochCache;
   readonly producers: ProducerState;
+  readonly arrivals: ArrivalTimes;
   readonly snapshotSchedule: SnapshotSchedule;
   readonly smallRolls: SmallRolls;
   readonly durable: DurableEnd;
@@ -92,7 +95,7 @@ export class OpenLog {
   isCopying = false;
   readonly #maxUnindexedBytes: number;
 
-  constructor(options: PartitionLogOptions, loaded: LoadedLog) {
+  constructor(options: PartitionLogOptions, loaded: LoadedLog, arrivals: ArrivalTimes) {
     const { segments, epochs, producers, report } = loaded;
     const { endOffset, context } = segments;
     this.name = options.name;
@@ -110,6 +113,7 @@ export class OpenLog {
     this.segments = segments;
     this.epochs = epochs;
     this.producers = producers;
+    this.arrivals = arrivals;
     this.snapshotSchedule = new SnapshotSchedule(segments, producers);
     this.smallRolls = options.smallRolls ?? new SmallRolls(options.clock, () => segments.count);
     this.tail = new TailCache(options.tailCache);
@@ -163,6 +167,8 @@ export class OpenLog {
     const { name, topicId } = this;
     if (this.commits.isPaused || this.status.isOffline || this.status.isClosing || this.config.flushMode !== 'durable')
       return null;
+    // The journal has no arrival times.
+    if (this.arrivals.isDirty) return null;
     // The temporary copy made while moving a log has a different directory name, so journal replay would not find it.
     if (basename(this.segments.context.directory.path) !== name) return null;
     const tail = this.durable.unsyncedTail(maxBytes);
@@ -229,6 +235,7 @@ export class OpenLog {
     this.segments.hasUnconfirmedCompaction = former.segments.hasUnconfirmedCompaction;
     this.config = former.config;
     this.producers.adopt(former.producers);
+    this.arrivals.adopt(former.arrivals.marks);
     [this.tail, former.tail] = [former.tail, this.tail];
   }
 }
@@ -236,7 +243,7 @@ export class OpenLog {
 export interface OpenedLog {
   readonly log: OpenLog;
   readonly report: RecoveryReport;
-  /** True if some sealed segments have rebuilt indexes that still need to be saved. */
+  /** True if some sealed segments have rebuilt indexes that still need to be saved, or the arrival times were repaired. */
   readonly isUnsaved: boolean;
 }
 
@@ -245,6 +252,7 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   const { fs, clock, config, openSegments, hadCleanShutdown, recoveryPoint, logStartOffset, onDamage, journaled } = options;
   fs.makeDirectory(options.directory);
   const directory = new PartitionDirectory(fs, options.directory, options.isNew);
+  const arrivals = loadArrivalTimes(directory, options.onDamagedFile);
   const loaded = await loadLog({
     clock,
     config: { mayHaveGaps: options.mayHaveGaps ?? false },
@@ -273,7 +281,7 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   const { segments, report } = loaded;
   segments.compactedOffset = options.compactedOffset ?? 0;
   segments.hasUnconfirmedCompaction = segments.compactedOffset > 0;
-  const log = new OpenLog(options, loaded);
+  const log = new OpenLog(options, loaded, arrivals);
   // If recovery lost records, they may be refetched from a replica that has not compacted them. Compaction must then start over.
   const hasShrunk = report.lostDurableRecords || report.wasCutInTheMiddle || segments.endOffset < segments.compactedOffset;
   try {
@@ -289,6 +297,6 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   const isUnchanged = !report.wasUnclean && !hasShrunk && report.truncatedBytes === 0 && report.deletedSegments === 0;
   if (isUnchanged && options.hadOlderWriter !== true && segments.active.sizeBytes > 0 && segments.endOffset === recoveryPoint)
     log.durable.onSynced(log.durable.beginSync());
-  const isUnsaved = segments.all.some((segment) => !segment.isActive && segment.hasUnsavedIndexes);
+  const isUnsaved = arrivals.isDirty || segments.all.some((segment) => !segment.isActive && segment.hasUnsavedIndexes);
   return { log, report, isUnsaved };
 }

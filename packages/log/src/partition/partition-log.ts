@@ -9,6 +9,7 @@
 
 import { type LeaderEpoch, type Offset, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
+import type { ArrivalMark } from '../arrivals/arrival-times.ts';
 import { StorageError } from '../disk/fs.ts';
 import type { EpochEndOffset, EpochEntry } from '../epochs/leader-epoch-cache.ts';
 import type { Flushable } from '../flush/log-flusher.ts';
@@ -27,7 +28,7 @@ import type { SegmentSummary, SegmentTime } from '../segment/segment-list.ts';
 import type { AbortedTransaction } from '../segment/transaction-index-file.ts';
 import { appendFollower } from './follower-append.ts';
 import { appendLeader, storageError, type AppendResult, type LeaderAppendOptions } from './leader-append.ts';
-import { raiseLogStart } from './log-retention.ts';
+import { raiseLogStart, segmentArrivalMs } from './log-retention.ts';
 import { truncateLog, truncateWholeLog } from './log-truncate.ts';
 import { LogUpkeep } from './log-upkeep.ts';
 import { openLog, type OpenLog } from './open-log.ts';
@@ -70,7 +71,7 @@ export class PartitionLog implements Flushable {
     next.takeOver(former);
     [this.current, copy.current] = [next, former];
     next.flusher.replace(copy, this);
-    if (this.needsSync) next.flusher.markDirty(this);
+    if (this.needsSync || next.arrivals.isDirty) next.flusher.markDirty(this);
     former.flusher.forget(this);
     former.release();
   }
@@ -151,7 +152,29 @@ export class PartitionLog implements Flushable {
 
   /** Describes the segments from the one that contains the log start offset. */
   get segmentSummaries(): readonly SegmentSummary[] {
-    return this.current.segments.summaries();
+    const { current } = this;
+    const nowMs = current.clock.wallMs();
+    return current.segments.summaries((segment) => segmentArrivalMs(current, segment, nowMs));
+  }
+
+  // Arrival times -----------------------------------------------------------------------------------------------
+
+  /** When the batches with old timestamps arrived. Every change replaces the array. */
+  get arrivalMarks(): readonly ArrivalMark[] {
+    return this.current.arrivals.marks;
+  }
+
+  /** Adopts the leader's marks. Call this before appending the batches that came with them. */
+  adoptArrivalMarks(marks: readonly ArrivalMark[]): void {
+    const { arrivals, flusher, status } = this.current;
+    arrivals.adopt(marks);
+    if (arrivals.isDirty && !status.isOver) flusher.markDirty(this);
+  }
+
+  /** Returns the time by which the range's batches with old timestamps had arrived, or −1 if it has none. */
+  arrivalMsOf(baseOffset: Offset, endOffset: Offset): number {
+    const { arrivals, clock, config } = this.current;
+    return arrivals.arrivalMsOf(baseOffset, endOffset, clock.wallMs(), config.arrivalResolutionMs);
   }
 
   // Append ------------------------------------------------------------------------------------------------------
@@ -192,11 +215,11 @@ export class PartitionLog implements Flushable {
   }
 
   #afterAppend(): void {
-    const { config, segments, durable, flusher } = this.current;
+    const { config, segments, durable, flusher, arrivals } = this.current;
     const { syncedOffset } = durable;
     const isDue = config.flushMode === 'durable' || segments.endOffset - syncedOffset >= config.flushMessages;
     // A rolled segment is synced in either flush mode, so that recovery never has to scan more than one segment.
-    if (isDue || segments.active.baseOffset > syncedOffset) flusher.onAppended(this);
+    if (isDue || segments.active.baseOffset > syncedOffset || arrivals.isDirty) flusher.onAppended(this);
   }
 
   // Read --------------------------------------------------------------------------------------------------------
@@ -418,7 +441,8 @@ export class PartitionLog implements Flushable {
   }
 
   get tailBytes(): number {
-    const { config, durable, status } = this.current;
+    const { config, durable, status, arrivals } = this.current;
+    if (arrivals.isDirty) return Infinity;
     return config.flushMode === 'durable' && !status.isOver ? durable.tailBytes : Infinity;
   }
 

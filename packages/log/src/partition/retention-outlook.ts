@@ -1,6 +1,6 @@
 /** Estimates how close retention is to deleting a record. It mirrors the rules in log-retention.ts. */
 import type { Offset } from '@jackdaw/base';
-import type { WalkedLog } from '../reading/header-walk.ts';
+import { segmentArrivalMs, type RetainedLog } from './log-retention.ts';
 
 export interface RetentionOutlook {
   /** The used fraction of `retention.ms` or `retention.bytes`, whichever is higher. At 1 the segment can be deleted. */
@@ -13,10 +13,11 @@ const retainedForever: RetentionOutlook = { used: 0, expiresInMs: null };
 
 /** Describes the segment that holds the offset. `cleanupLimit` is the end of the records that consumers can see. */
 export function retentionOutlook(
-  { segments, config }: Pick<WalkedLog, 'segments' | 'config'>,
+  log: Pick<RetainedLog, 'segments' | 'arrivals' | 'config'>,
   offset: Offset,
   { nowMs, cleanupLimit }: { readonly nowMs: number; readonly cleanupLimit: Offset },
 ): RetentionOutlook {
+  const { segments, config } = log;
   const { isDelete, retentionMs, retentionBytes } = config;
   const index = segments.indexFor(offset);
   const segment = segments.at(index);
@@ -31,7 +32,7 @@ export function retentionOutlook(
       retentionBytes,
     );
   }
-  const ageMs = Math.max(0, nowMs - segment.agesFrom(nowMs));
+  const ageMs = Math.max(0, nowMs - Math.max(segment.agesFrom(nowMs), segmentArrivalMs(log, segment, nowMs)));
   const byTime = retentionMs < 0 ? -1 : fraction(ageMs, retentionMs);
   return byTime >= bySize ? { used: byTime, expiresInMs: Math.max(0, retentionMs - ageMs) } : { used: bySize, expiresInMs: null };
 }

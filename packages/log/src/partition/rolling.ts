@@ -2,6 +2,7 @@
  * Decides when to roll a new segment, and performs the roll (Kafka's LogSegment.shouldRoll and UnifiedLog.roll).
  */
 import { assert, buggify, sometimes, type Offset } from '@jackdaw/base';
+import type { ArrivalTimes } from '../arrivals/arrival-times.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import type { DurableEnd } from '../flush/durable-end.ts';
 import type { SharedFlusher } from '../flush/log-flusher.ts';
@@ -21,6 +22,7 @@ export interface RollingLog {
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochCache;
   readonly producers: ProducerState;
+  readonly arrivals: ArrivalTimes;
   readonly snapshotSchedule: SnapshotSchedule;
   readonly durable: DurableEnd;
   readonly recoveryPoint: RecoveryPoint;
@@ -54,7 +56,7 @@ export function rollIfFull(
   const isTooLong = active.sizeBytes > 0 && active.sizeBytes > config.segmentBytes - group.sizeBytes;
   const isOverflow = !active.canHold(group.lastOffset);
   const delayMs = log.durable.tailBytes < Infinity && log.flusher.hasIndividualSyncs ? config.segmentMs * maxRollDelayShare : 0;
-  const isOld = active.sizeBytes > 0 && ageMs(active, group.maxTimestamp, nowMs) > config.segmentMs - active.jitterMs + delayMs;
+  const isOld = active.sizeBytes > 0 && ageMs(log, group, nowMs) > config.segmentMs - active.jitterMs + delayMs;
   if (isOld) sometimes('log: segment rolled by its age');
   const isForced = active.sizeBytes > 0 && buggify('log: segment rolled early');
   const isRequired = isTooLong || isOverflow || isForced || isDue;
@@ -74,10 +76,14 @@ function mayRoll({ segments, producers, smallRolls }: RollingLog, nowMs: number)
   );
 }
 
-/** Returns the segment's age for `segment.ms`, from record timestamps if available and otherwise from the wall clock. */
-function ageMs(segment: Segment, newestTimestamp: number, nowMs: number): number {
-  const first = segment.indexes.firstTimestamp;
-  return first !== null && first >= 0 ? newestTimestamp - first : nowMs - segment.createdMs;
+/**
+ * Returns the active segment's age for `segment.ms`, from record timestamps if available and otherwise from the wall clock.
+ * Arrival times count too, or a producer whose old timestamps do not advance would keep the segment from ever expiring.
+ */
+function ageMs({ segments: { active }, arrivals }: RollingLog, group: BatchGroup, nowMs: number): number {
+  const first = active.indexes.firstTimestamp;
+  if (first === null || first < 0) return nowMs - active.createdMs;
+  return Math.max(group.maxTimestamp - first, arrivals.spanMs(active.baseOffset, group.lastOffset));
 }
 
 /** Seals the active segment and starts a new one at `baseOffset`. Does nothing if the active segment already starts there. */

@@ -24,6 +24,8 @@ export interface SegmentSummary extends SegmentTime {
   readonly sizeBytes: number;
   /** −1 if no batch has a timestamp. It may come from the time index, which has no checksum. */
   readonly maxTimestamp: number;
+  /** The time by which the batches with old timestamps had arrived, or −1 if there are none. */
+  readonly arrivalMs: number;
 }
 
 /** The replacement of some segments by their compacted file (`compaction/segment-swap.ts`). */
@@ -102,13 +104,14 @@ export class SegmentList {
   }
 
   /** Describes the segments from the one that contains the log start offset. */
-  summaries(): SegmentSummary[] {
+  summaries(arrivalMsOf: (segment: Segment) => number): SegmentSummary[] {
     return this.#segments.slice(this.indexFor(this.startOffset)).map((segment, i, listed) => ({
       baseOffset: segment.baseOffset,
       endOffset: listed[i + 1]?.baseOffset ?? this.endOffset,
       sizeBytes: segment.sizeBytes,
       maxTimestamp: segment.maxTimestamp.timestamp,
       lastAppendMs: segment.lastAppendMs,
+      arrivalMs: arrivalMsOf(segment),
     }));
   }
 

@@ -63,6 +63,13 @@ async function expectIntact(log: PartitionLog, keptBytes: Buffer): Promise<void>
   assert.equal(log.appendAsLeader(idempotentBatch(), { leaderEpoch: 0, nowMs: startMs }).kind, 'duplicate');
 }
 
+test('B24: a trim keeps the records that arrived within retention.ms, however old their timestamps are', async () => {
+  const { manager, log } = await filledLog(new MemoryFs(), { retentionMs: 5_000 });
+  log.adoptArrivalMarks([{ offset: 13, timeMs: startMs + 19_000 }]);
+  await trim(manager);
+  assert.equal(log.logStartOffset, 13);
+});
+
 const causes: Record<string, Partial<LogConfig>> = {
   DeleteRecords: {},
   'retention.ms': { retentionMs: 5_000 },

@@ -37,6 +37,7 @@ export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
   ['discarded-batches', optional(/^discarded-batches$/)],
   ['.tmp', optional(/\.tmp$/)],
   ['leader-epoch-checkpoint', required(/^leader-epoch-checkpoint$/)],
+  ['.jackdaw-arrival-times', optional(/^\.jackdaw-arrival-times$/)],
   ['partition.metadata', required(/^partition\.metadata$/)],
   ['.jackdaw-topic-id', optional(/^\.jackdaw-topic-id\./)],
   ['recovery-point-offset-checkpoint', required(/^recovery-point-offset-checkpoint$/)],

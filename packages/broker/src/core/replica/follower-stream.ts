@@ -14,7 +14,7 @@
 import { assert, buggify, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { Clock, NodeId, Offset, Scheduler, Timer } from '@jackdaw/base';
-import { maxOrdinaryBatchBytes, StorageError, type ReadResult } from '@jackdaw/log';
+import { encodeArrivalMarks, maxOrdinaryBatchBytes, StorageError, type ArrivalMark, type ReadResult } from '@jackdaw/log';
 import type { DeliveryEnds, FollowerProgress, PartitionLeader } from '@jackdaw/replication';
 import type { ElectionMessage, FollowerMessage, OpenFetchMessage, PositionMessage } from '../../runtime/rpc/messages.ts';
 import type { Partition, PartitionListener } from './partition.ts';
@@ -80,6 +80,7 @@ interface Fetch {
   sentHighWatermark: Offset;
   sentLogStartOffset: number;
   sentDelivery: DeliveryEnds | null;
+  sentArrivalMarks: readonly ArrivalMark[] | null;
   isReading: boolean;
   /** The size of the batch at `nextOffset` if it is known to be large, and otherwise 0. */
   largeBatchBytes: number;
@@ -265,6 +266,7 @@ export class FollowerStream {
       sentHighWatermark: -1,
       sentLogStartOffset: -1,
       sentDelivery: null,
+      sentArrivalMarks: null,
       isReading: false,
       largeBatchBytes: 0,
       isClosed: false,
@@ -558,7 +560,8 @@ export class FollowerStream {
     fetch.sentDelivery = fetch.partition.visibility.ends;
     this.#boundsDirty.delete(fetch);
     if (this.#boundsDirty.size === 0) this.#cancelBoundsTimer();
-    this.#queue(pushOf(fetch.handle, fetch.partition, { batches }), bytes);
+    const arrivalTimes = takeArrivalTimes(fetch);
+    this.#queue(pushOf(fetch.handle, fetch.partition, { batches, arrivalTimes }), bytes + (arrivalTimes?.length ?? 0));
   }
 
   #queue(push: PartitionPush, bytes: number): void {
@@ -583,7 +586,15 @@ function detach(fetch: Fetch): void {
   fetch.partition.unlisten(fetch.listener);
 }
 
-type PushContent = Partial<Pick<PartitionPush, 'error' | 'diverging' | 'batches'>>;
+/** Returns the log's arrival marks if the follower has not had this version of them, and notes that it now has. */
+function takeArrivalTimes(fetch: Fetch): Uint8Array | null {
+  const marks = fetch.partition.log?.arrivalMarks;
+  if (marks === undefined || marks.length === 0 || marks === fetch.sentArrivalMarks) return null;
+  fetch.sentArrivalMarks = marks;
+  return encodeArrivalMarks(marks);
+}
+
+type PushContent = Partial<Pick<PartitionPush, 'error' | 'diverging' | 'batches' | 'arrivalTimes'>>;
 
 /** Builds a push from the partition's current offsets and the given content. */
 function pushOf(handle: number, partition: Partition | undefined, content: PushContent): PartitionPush {
@@ -597,6 +608,7 @@ function pushOf(handle: number, partition: Partition | undefined, content: PushC
     batches: content.batches ?? [],
     producers: null,
     delivery: partition?.visibility.ends ?? null,
+    arrivalTimes: content.arrivalTimes ?? null,
   };
 }
 

@@ -7,8 +7,8 @@
  * from them (B1). The stream reconnects automatically while any partition is followed.
  */
 import { assert, rethrowIfAssertion, sometimes, YoungSet } from '@jackdaw/base';
-import { StorageError, type PartitionLog } from '@jackdaw/log';
-import { ErrorCode } from '@jackdaw/protocol';
+import { decodeArrivalMarks, StorageError, type PartitionLog } from '@jackdaw/log';
+import { CorruptRecordError, ErrorCode } from '@jackdaw/protocol';
 import type { Clock, NodeId, Scheduler, Timer } from '@jackdaw/base';
 import type { PartitionFollower, Truncation } from '@jackdaw/replication';
 import type { ElectionMessage, FollowerMessage, OpenFetchMessage, PositionMessage } from '../../runtime/rpc/messages.ts';
@@ -343,6 +343,11 @@ export class LeaderLink {
     const log = fetch.partition.log;
     if (log === null) return;
     const durableBefore = log.durableOffset;
+    if (push.arrivalTimes !== null) {
+      const marks = decodeArrivalMarks(push.arrivalTimes);
+      if (marks === null) throw new CorruptRecordError('corrupt', "the leader's arrival times fail their checksum");
+      log.adoptArrivalMarks(marks);
+    }
     try {
       for (const batches of push.batches) this.#options.append(fetch.partition, batches);
     } catch (error) {

@@ -80,6 +80,11 @@ export class PartitionReader {
     return this.#replica.log?.segmentSummaries ?? [];
   }
 
+  /** Returns the time by which the local range's batches with old timestamps had arrived, or −1 if it has none. */
+  arrivalMsOf(baseOffset: Offset, endOffset: Offset): number {
+    return this.#replica.log?.arrivalMsOf(baseOffset, endOffset) ?? -1;
+  }
+
   /** The leader epochs from the local log start offset on. */
   get localEpochs(): readonly EpochStart[] {
     return this.#replica.log?.leaderEpochs ?? [];

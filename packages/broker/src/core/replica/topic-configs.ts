@@ -8,6 +8,7 @@ import {
   coordinatorTopicNamed,
   effectiveTopicConfig,
   scheduledTopicOf,
+  supportsArrivalTimes,
   type ConfigView,
   type MetadataImage,
   type MirrorTopic,
@@ -94,6 +95,7 @@ export class TopicConfigs {
 
   logConfigOf(topicName: string): LogConfig {
     const config = logConfigOf(this.of(topicName), this.#durability);
+    if (supportsArrivalTimes(this.#image())) config.arrivalResolutionMs = arrivalResolutionMsOf(this.of(topicName));
     if (this.of(topicName).tier !== null) return { ...config, ...tierOverrides };
     // Like Kafka's, the share state topic sets only `retention.ms`. The brokers' default size limit must not delete live state.
     const overrides = this.#image().overridesOf(configResourceTypes.topic, topicName);
@@ -156,6 +158,16 @@ const tierOverrides = { isTiered: true, isCompact: false, retentionMs: -1, reten
  * whole segment.
  */
 const maxIndexIntervalBytes = 64 * 1024;
+
+const minArrivalResolutionMs = 1_000;
+const maxArrivalResolutionMs = 300_000;
+
+/** Returns 1% of the topic's shortest retention, within limits. A late batch costs a file write at most this often. */
+function arrivalResolutionMsOf({ retentionMs, tier }: TopicConfig): number {
+  const limitOf = (ms: number): number => (ms < 0 ? Infinity : ms);
+  const shortestMs = Math.min(limitOf(retentionMs), limitOf(tier?.localRetentionMs ?? -1));
+  return Math.max(minArrivalResolutionMs, Math.min(maxArrivalResolutionMs, shortestMs / 100));
+}
 
 /** Derives the log config from a topic's configuration. */
 export function logConfigOf(ofTopic: TopicConfig, durability: Durability): LogConfig {

@@ -14,6 +14,7 @@ import {
   PieceIndexer,
   pieceKeyOf,
   uploadIdBound,
+  withArrival,
   type AbortedRange,
   type Piece,
   type PiecePlan,
@@ -23,6 +24,8 @@ import { asBuffer, type TierStore } from './tier-store.ts';
 
 export interface PlannedUpload extends PiecePlan {
   readonly lastAppendMs: number;
+  /** −1 if no batch has old timestamps. */
+  readonly arrivalMs: number;
   readonly lastBatchCrc: number;
 }
 
@@ -72,7 +75,8 @@ export async function planUpload(
   aborted.sort((a, b) => a.lastOffset - b.lastOffset);
   const epochs = epochsBetween(replica.reader.localEpochs, baseOffset, endOffset);
   const lastBatchCrc = (await localCrcAt({ replica, leader }, endOffset - 1)) ?? 0;
-  return { baseOffset, endOffset, dataBytes, epochs, aborted, lastAppendMs: maxOf(appendTimes), lastBatchCrc };
+  const arrivalMs = replica.reader.arrivalMsOf(baseOffset, endOffset);
+  return { baseOffset, endOffset, dataBytes, epochs, aborted, lastAppendMs: maxOf(appendTimes), arrivalMs, lastBatchCrc };
 }
 
 /** Resolves to the CRC of the local batch that has this offset, or to null if the log has a gap there. */
@@ -102,7 +106,8 @@ export async function uploadPiece(context: UploadContext, plan: PlannedUpload): 
   const key = pieceKeyOf(prefix, piece);
   await store.objects.put(key, { sizeBytes: dataBytes + footerBytes, chunks: () => chunksOf(context, plan) }, { signal });
   const { body } = await store.objects.get(key, { range: footerRangeOf(piece), signal });
-  return { ...piece, maxTimestamp: maxOf(footerOf(piece, body).blocks.map(({ maxTimestamp }) => maxTimestamp)) };
+  const maxTimestamp = maxOf(footerOf(piece, body).blocks.map((block) => block.maxTimestamp));
+  return withArrival({ ...piece, maxTimestamp }, plan.arrivalMs);
 }
 
 async function* chunksOf({ replica, leader, buffers }: UploadContext, plan: PlannedUpload): AsyncGenerator<Buffer> {

@@ -25,6 +25,8 @@ export interface PartitionPush {
   readonly producers: Uint8Array | null;
   /** Null if the topic has no delivery delay. */
   readonly delivery: DeliveryEnds | null;
+  /** The leader's encoded arrival marks, if the follower has not had this version of them. */
+  readonly arrivalTimes: Uint8Array | null;
 }
 
 export function encodePush(partitions: readonly PartitionPush[]): Buffer {
@@ -117,7 +119,8 @@ function partitionSize(partition: PartitionPush): number {
   }
   const bytes = batchesBytes(partition);
   if (bytes > 0) size += 1 + varintSize(bytes) + bytes;
-  const { producers } = partition;
+  const { producers, arrivalTimes } = partition;
+  if (arrivalTimes !== null) size += 1 + varintSize(arrivalTimes.length) + arrivalTimes.length;
   if (producers !== null) size += 1 + varintSize(producers.length) + producers.length;
   // The nested message has only two numbers, so its length fits in one byte.
   if (partition.delivery !== null) size += 2 + deliverySize(partition.delivery);
@@ -163,21 +166,27 @@ function writePartition(
     out.field(0x08, partition.delivery.dueOffset);
     out.field(0x10, partition.delivery.visibleOffset);
   }
-  if (partition.producers === null) return;
-  out.tag(0x42);
-  out.varint(partition.producers.length);
-  out.bytes(partition.producers);
+  writeBytes(out, 0x42, partition.producers);
+  writeBytes(out, 0x52, partition.arrivalTimes);
+}
+
+function writeBytes(out: ProtoWriter, tag: number, bytes: Uint8Array | null): void {
+  if (bytes === null) return;
+  out.tag(tag);
+  out.varint(bytes.length);
+  out.bytes(bytes);
 }
 
 /** A mutable `PartitionPush`, used while decoding. */
 interface PartitionFields extends Record<
-  Exclude<keyof PartitionPush, 'diverging' | 'batches' | 'producers' | 'delivery'>,
+  Exclude<keyof PartitionPush, 'diverging' | 'batches' | 'producers' | 'delivery' | 'arrivalTimes'>,
   number
 > {
   diverging: PartitionPush['diverging'];
   batches: Uint8Array[];
   producers: Uint8Array | null;
   delivery: DeliveryEnds | null;
+  arrivalTimes: Uint8Array | null;
 }
 
 function readPartition(reader: ProtoReader): PartitionPush {
@@ -191,6 +200,7 @@ function readPartition(reader: ProtoReader): PartitionPush {
     batches: [],
     producers: null,
     delivery: null,
+    arrivalTimes: null,
   };
   while (!reader.isAtEnd) {
     const tag = reader.varint();
@@ -203,6 +213,7 @@ function readPartition(reader: ProtoReader): PartitionPush {
     else if (tag === 0x3a) push.batches.push(reader.bytes());
     else if (tag === 0x42) push.producers = nullIfEmpty(reader.bytes());
     else if (tag === 0x4a) push.delivery = readDelivery(reader.nested());
+    else if (tag === 0x52) push.arrivalTimes = nullIfEmpty(reader.bytes());
     else reader.skip(tag);
   }
   return push;

@@ -129,7 +129,16 @@ test("an unconfirmed log start offset is wrong if it is above the leader's, and 
     Object.assign(replicas[0] as Partition, { log });
     const bounds = { logStartOffset: leaderStartOffset, highWatermark: 80, logEndOffset: 80 };
     connections[0]?.onPush([
-      { handle: 1, error: ErrorCode.NONE, ...bounds, diverging: null, batches: [], producers: null, delivery: null },
+      {
+        handle: 1,
+        error: ErrorCode.NONE,
+        ...bounds,
+        diverging: null,
+        batches: [],
+        producers: null,
+        delivery: null,
+        arrivalTimes: null,
+      },
     ]);
     assert.deepEqual([wrongStarts, log.hasUnconfirmedStart], leaderStartOffset === 0 ? [[0], true] : [[], false]);
   }
@@ -144,7 +153,7 @@ test('a truncation is postponed while the disk is stalled', () => {
   for (const handle of [1, 2]) {
     Object.assign(replicas[0] as Partition, { log: { isDiskStalled: handle === 1 } });
     connections[0]?.onPush([
-      { handle, error: ErrorCode.NONE, ...bounds, diverging, batches: [], producers: null, delivery: null },
+      { handle, error: ErrorCode.NONE, ...bounds, diverging, batches: [], producers: null, delivery: null, arrivalTimes: null },
     ]);
     assert.equal(truncations, handle - 1);
     fire();

@@ -219,6 +219,7 @@ test('pushes of any size arrive intact, and so do follower positions', async () 
     diverging: null,
     producers: null,
     delivery: null,
+    arrivalTimes: null,
   };
   const sizes = [0, 10, 16_384, 3_000_000];
   const pushes = sizes.map((size, handle) => [

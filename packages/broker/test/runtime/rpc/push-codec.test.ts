@@ -36,6 +36,7 @@ const partition = fc.record(
     ),
     batches: fc.uint8Array({ maxLength: 300 }).map((bytes) => (bytes.length === 0 ? [] : [Buffer.from(bytes)])),
     producers: fc.option(fc.uint8Array({ minLength: 1, maxLength: 100 }).map((bytes) => Buffer.from(bytes))),
+    arrivalTimes: fc.option(fc.uint8Array({ minLength: 1, maxLength: 200 }).map((bytes) => Buffer.from(bytes))),
     delivery: fc.option(fc.record({ dueOffset: fc.maxSafeNat(), visibleOffset: fc.nat(2) }, { noNullPrototype: true })),
   },
   { noNullPrototype: true },
@@ -50,6 +51,7 @@ test('a push encodes and decodes the same as with the protobuf library', () => {
           ...one,
           batches: Buffer.concat(one.batches as Buffer[]),
           producers: one.producers ?? Buffer.alloc(0),
+          arrivalTimes: one.arrivalTimes ?? Buffer.alloc(0),
         })),
       };
       assert.deepEqual(plain(codec.responseDeserialize(encodePush(partitions))), plain(asMessage));

@@ -35,7 +35,7 @@ const tls: LinkSecurity = {
 
 function pushOf(...batches: Uint8Array[]): PartitionPush[] {
   const offsets = { highWatermark: 1, logStartOffset: 0, logEndOffset: 2 };
-  return [{ handle: 1, error: 0, ...offsets, diverging: null, producers: null, delivery: null, batches }];
+  return [{ handle: 1, error: 0, ...offsets, diverging: null, producers: null, delivery: null, arrivalTimes: null, batches }];
 }
 
 async function startLeader(context: TestContext, fetch: Fetch, isReplicationLean = true, security: LinkSecurity | null = null) {
