@@ -77,6 +77,12 @@ turn 3/4 step "faults: failing disks" 14 program $faults $once \
 turn 4/4 step "faults: restarts and many clients" 12 program $faults $once \
   --only rolling-restart,brief-stall,connections-10000,stalled-consumers-100,descriptors
 
+suite defaults "three brokers without settings lose no record of any library's default producer"
+defaults=dist/test/faults/defaults/main.js
+step "defaults: Node.js and Python" 12 program $defaults --seed $TEST_SEED --runtimes node,python
+turn 1/4 step "defaults: Java and Go" 12 program $defaults --seed $TEST_SEED --runtimes java,go
+turn 3/8 step "defaults: libraries that compile librdkafka" 40 program $defaults --seed $TEST_SEED --runtimes compiled
+
 suite fuzz 'malformed input for every parser and for a running broker'
 step "fuzz: every target" 10 program dist/test/fuzz/fuzz.js --executions 20000 --seconds 1 --jobs $(sized 2 1) --seed $TEST_SEED \
   --no-save --quiet
