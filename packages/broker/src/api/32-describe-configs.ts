@@ -23,6 +23,7 @@ import { apis, ErrorCode, growsWithClusterKey, promotedFromKey } from '@jackdaw/
 import type { DescribeConfigsRequest, DescribeConfigsResponseDraft } from '@jackdaw/protocol';
 import { to } from '../core/security/access-guard.ts';
 import type { ElementRule } from './dispatch/access-rules.ts';
+import { backoffModeKey, defaultBackoffMode } from '../core/groups/share-groups.ts';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { describeLoggers } from './shared/broker-loggers.ts';
 import { intOf } from './shared/config-alterations.ts';
@@ -144,7 +145,15 @@ function entriesOf(
   });
   if (described.type === 'topic' && configurationKeys?.includes(growsWithClusterKey) === true)
     entries.push(growthEntry(broker.image().topicByName(resourceName)?.growsWithCluster === true));
-  return entries.map((entry) => withAppliedValue(broker, described.type, entry));
+  return entries.map((entry) =>
+    described.type === 'group' ? withBackoffDefault(broker, entry) : withAppliedValue(broker, described.type, entry),
+  );
+}
+
+/** The default of a share group's backoff mode depends on `share.version`. */
+function withBackoffDefault(broker: BrokerServices, entry: ConfigEntry): ConfigEntry {
+  const isDefault = entry.name === backoffModeKey && entry.configSource === configSources.defaultConfig;
+  return isDefault ? { ...entry, value: defaultBackoffMode(broker.image()) } : entry;
 }
 
 /** The partitions of a growing topic differ. The largest count gives the highest minimum ISR size that is in force. */

@@ -4,7 +4,7 @@
  * The active controller applies them to its image and the CLI to the brokers' responses, so both produce the same plan.
  */
 
-import { auditTopic, fullReplicationFactor, schemasTopic } from '@jackdaw/protocol';
+import { auditTopic, defaultDeadLetterTopic, fullReplicationFactor, schemasTopic } from '@jackdaw/protocol';
 import type { NumberKey } from '../config/broker-keys.ts';
 import type { NodeId } from '@jackdaw/base';
 import type { balanceModes } from '../config/broker-keys-balance.ts';
@@ -28,6 +28,7 @@ export interface BalanceGoals {
 export const replicaFactorKeys: ReadonlyMap<string, NumberKey> = new Map<string, NumberKey>([
   ...allCoordinatorTopics.map(({ name, settings }) => [name, settings.replicationFactor] as const),
   [auditTopic, 'offsets.topic.replication.factor'],
+  [defaultDeadLetterTopic, 'share.coordinator.state.topic.replication.factor'],
 ]);
 
 /** Returns the replication factor up to which a topic grows with the cluster, or 0 if it keeps its factor. */

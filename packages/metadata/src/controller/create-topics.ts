@@ -6,7 +6,7 @@
  */
 
 import { pushAll, sometimes } from '@jackdaw/base';
-import type { CreateTopicsRequest, CreateTopicsResponseDraft } from '@jackdaw/protocol';
+import { defaultDeadLetterTopic, type CreateTopicsRequest, type CreateTopicsResponseDraft } from '@jackdaw/protocol';
 import type { NodeId } from '@jackdaw/base';
 import type { ConfigView } from '../config/config-view.ts';
 import { describeConfigs } from '../config/describe-configs.ts';
@@ -99,8 +99,8 @@ function createOne(
   const configs = Array.from(configsOf(topic), ([name, value]): ConfigRecord => ({ type: 'config', ...resource, name, value }));
   const replicaCount = chosen.assignments.reduce((count, replicas) => count + replicas.length, 0);
   // Groups and transactions must keep working on a full cluster, so internal topics are exempt.
-  const limitError =
-    isInternalTopic(topic.name) || isAuditTrail ? null : (limits.addConfigs(configs) ?? limits.addReplicas(replicaCount));
+  const isInternal = isInternalTopic(topic.name) || isAuditTrail || topic.name === defaultDeadLetterTopic;
+  const limitError = isInternal ? null : (limits.addConfigs(configs) ?? limits.addReplicas(replicaCount));
   if (limitError !== null) return limitError;
   creation.created.push(topic.name);
   if (hasCollisionChars(topic.name)) creation.newNames.set(unifyCollisionChars(topic.name), topic.name);
