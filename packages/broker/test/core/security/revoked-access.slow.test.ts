@@ -170,10 +170,12 @@ test('a token without the groups claim is subject to every group DENY, and keeps
   ]);
   await createUser('second-marker');
   await openOnAll(t, withPassword('second-marker'));
-  const visibleTo = async (connection: Connection): Promise<(string | null)[]> => {
+  const visibleTo = async (connection: Connection): Promise<string[]> => {
     const topics = ['shop.open', 'shop.secret', 'staff.pay'].map((name) => ({ name }));
     const response = await connection.call(apis.metadata, { topics, allowAutoTopicCreation: false });
-    return response.topics.filter(({ errorCode }) => errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED).map(({ name }) => name);
+    return response.topics
+      .filter(({ errorCode }) => errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+      .map(({ name }) => name ?? '');
   };
   assert.deepEqual(await visibleTo(withoutClaim), ['shop.open']);
   assert.deepEqual((await visibleTo(withoutGroups)).toSorted(), ['shop.open', 'shop.secret']);
