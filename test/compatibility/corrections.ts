@@ -9,6 +9,11 @@ export interface Correction {
 
 export const corrections: readonly Correction[] = [
   { step: /consume --help$/, value: /^--(where|filter)$/, reason: '--match replaces them' },
+  {
+    step: /config|describe|topics\/orders$/,
+    value: /min\.insync\.replicas/,
+    reason: 'a new cluster no longer stores a cluster-wide min.insync.replicas',
+  },
   { step: /mirror create --help$/, value: /^--force$/, reason: 'it had no effect' },
   {
     step: /topic usage|\/api\/v1\/(clients|topics\/orders\/usage)/,

@@ -9,6 +9,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { alterConfigs } from '@jackdaw/client';
 import { until } from '@jackdaw/harness';
 import { freePorts, startCluster } from '@jackdaw/testing';
 import { cached, driverSources, fingerprint } from '../../clients/matrix/cache.ts';
@@ -47,6 +48,9 @@ const settings = {
   'transaction.state.log.num.partitions': '1',
   'share.coordinator.state.topic.num.partitions': '1',
   'auto.create.topics.enable': 'false',
+  // Kafka's defaults, which differ from Jackdaw's.
+  'default.replication.factor': '1',
+  'min.insync.replicas': '1',
   // Assign partitions in the response to the heartbeat that requests them.
   'group.consumer.assignment.interval.ms': '0',
   'group.share.assignment.interval.ms': '0',
@@ -187,6 +191,10 @@ export async function startJackdaw(running: RunningSide[], more: Settings = {}, 
     rmSync(directory, { recursive: true, force: true });
   };
   running.push({ stop, stopBroker: (brokerId) => cluster.broker(brokerId).stop() });
+  // A new Kafka cluster stores its static value as the cluster-wide default, which its tools list for every topic.
+  const minIsr = { key: 'min.insync.replicas', operation: 'set', value: config['min.insync.replicas'] } as const;
+  const { error } = await alterConfigs(await cluster.client(), { type: 'broker', name: '' }, [minIsr]);
+  if (error !== undefined) throw error;
   return new Side('Jackdaw', {
     clusterId: cluster.brokers[0]?.broker?.clusterId ?? '',
     ports: cluster.brokers.map(({ address }) => Number(address.split(':').at(-1))),

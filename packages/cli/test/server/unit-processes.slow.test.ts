@@ -34,14 +34,14 @@ test('a single broker grows to three, and shrinks again only after a drain', nee
   await single.whenServing();
   assert.ok(single.lines().every((line) => line.nodeId === 1 && line.instance === undefined));
   assert.doesNotMatch(await fetchText(adminPort, '/metrics'), /broker="/);
-  await run(bootstrap, 'topic create old');
+  await run(bootstrap, 'topic create old --replication-factor 1');
   await run(bootstrap, 'produce old', 'kept\n');
   assert.equal(await single.stop(), 0);
 
   const unit = start('--brokers', '3');
   await unit.whenServing();
   assert.match(unit.output.stderr, /brokers 1, 2, 3 are serving/);
-  await run(bootstrap, 'topic create new --partitions 6');
+  await run(bootstrap, 'topic create new --partitions 6 --replication-factor 1');
   assert.match(await run(bootstrap, 'cluster restart-safe 1'), /no controller during any restart of a voter/);
   assert.doesNotMatch(await run(bootstrap, 'cluster restart-safe 2'), /no controller/);
   assert.equal(await unit.stop('SIGHUP'), 0);

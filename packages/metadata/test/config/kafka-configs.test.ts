@@ -20,6 +20,7 @@ const types = ['unknown', 'boolean', 'string', 'int', 'short', 'long', 'double',
 /** Deliberate differences from Kafka: other defaults, and dynamic configs that require a restart here. */
 const deliberate = new Map([
   ['controller.listener.names', 'list restart CONTROLLER'],
+  ['default.replication.factor', 'int restart 3'],
   [
     'listener.security.protocol.map',
     'string restart CONTROLLER:PLAINTEXT,EXTERNAL:PLAINTEXT,INTERNAL:PLAINTEXT,PLAINTEXT:PLAINTEXT',
@@ -28,6 +29,7 @@ const deliberate = new Map([
   ['log.dir', 'list restart ./data'],
   ['max.connections', 'int dynamic 10000'],
   ['max.decompressed.message.bytes', 'int dynamic 104857600'],
+  ['min.insync.replicas', 'int dynamic 2'],
   ['node.id', 'int restart 1'],
   ['process.roles', 'list restart broker,controller'],
   ['socket.listen.backlog.size', 'int restart 4096'],

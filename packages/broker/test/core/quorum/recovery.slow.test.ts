@@ -25,10 +25,14 @@ interface Fixture {
   readonly configOf: (id: number) => BrokerConfig;
 }
 
-async function startThree(t: TestContext): Promise<Fixture> {
+async function startThree(t: TestContext, configs: Record<string, string> = {}): Promise<Fixture> {
   // The election after the recovery waits this long for the other brokers, which must be enough for them to start.
   const config = { 'broker.session.timeout.ms': 6_000, 'controller.quorum.election.timeout.ms': 1_000 };
-  const cluster = await startCluster({ brokers: 3, topics: ['orders'], config: { ...config, 'jackdaw.durability': 'fsync' } });
+  const cluster = await startCluster({
+    brokers: 3,
+    topics: { orders: { configs } },
+    config: { ...config, 'jackdaw.durability': 'fsync' },
+  });
   t.after(() => cluster.stop());
   const addresses = cluster.brokers.map(({ broker }) => `127.0.0.1:${broker?.rpcPort}`);
   const configOf = (id: number): BrokerConfig => {
@@ -89,7 +93,8 @@ test('records that only a rejoined broker has survive, and an unknown topic is k
 });
 
 test('a broker that rejoins too late keeps its extra records until unclean elections are enabled', async (t) => {
-  const { cluster, configOf } = await startThree(t);
+  // The survivor must accept a write while it is the only in-sync replica.
+  const { cluster, configOf } = await startThree(t, { 'min.insync.replicas': '1' });
   await loseQuorumWithoutNodeOne(cluster);
   await recover(configOf(1));
   await cluster.broker(1).start();
