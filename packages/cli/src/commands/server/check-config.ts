@@ -69,7 +69,7 @@ function expectNoUpgradeStep(upgrade: UpgradeCheck, { listeners }: BrokerConfig)
     const broker = listeners.find(({ advertised }) => advertised !== null)?.advertised ?? null;
     const command = `jackdaw cluster features upgrade -b ${broker === null ? 'BROKER' : formatAddress(broker)}`;
     throw new CommandError('EARLIER_RELEASE', problem, {
-      hint: `run \`${command}\` before you replace a broker. It needs no restart, but rules out a rollback to a release before 0.8.0`,
+      hint: `run \`${command}\` before you replace a broker. It needs no restart, but rules out releases before 0.8.0`,
     });
   }
   if (upgrade.kind !== 'needsFullStop') return;
