@@ -54,7 +54,7 @@ test('topics without overrides share the defaults, and a topic with overrides ge
   const own = new Map([['retention.ms', '1000']]);
   const image = {
     mirrors: new MetadataImage().mirrors,
-    topicByName: () => ({}),
+    topicByName: () => ({ partitions: new Map() }),
     overridesOf: (_type: number, name: string) => (name === 'own' ? own : new Map()),
   };
   const broker = brokerWith(image);

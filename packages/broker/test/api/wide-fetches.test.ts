@@ -63,7 +63,7 @@ function wideBroker(readMs = 0) {
     readAhead: { read: (log: PartitionLog, options: ReadOptions) => log.read(options) },
     fetchSessions: new FetchSessions({ clock, random: new Prng(1), slots: new Ledger(10) }),
     traffic: { of: () => work },
-    features: { usage: { onRead: () => undefined } },
+    features: { usage: { onRead: () => undefined }, lag: { jumps: { onFetch: () => null } } },
     workarounds: {
       recentlyFenced: { shouldRejectFetch: () => false },
       kafkajs: { shouldRejectFetch: () => false, whileFetchWaits: (_connection: unknown, wait: Promise<void>) => wait },

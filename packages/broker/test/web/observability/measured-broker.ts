@@ -138,10 +138,8 @@ const groupShard = {
     streamsGroupsByState: new Map([['Stable', 2]]),
   }),
   groupsWithMembers: () => [],
-  groups: () => [],
-  group: () => null,
-  groupIdsWithOffsets: () => ['g"1'],
-  offsetsByTopic: () => new Map([['orders', new Map([[0, { committed: { offset: 20 } }]])]]),
+  recentGroups: () => [{ groupId: 'g"1', state: 'Empty', members: new Map(), subscribedTopics: null }],
+  recentOffsetsByTopic: () => new Map([['orders', new Map([[0, { committed: { offset: 20 } }]])]]),
 };
 
 const groups = {
