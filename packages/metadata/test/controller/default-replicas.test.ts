@@ -45,7 +45,7 @@ test('a broker that is down or shutting down neither lowers an unset factor nor 
   assert.equal(create(cluster, 'chosen', 3).errorCode, ErrorCode.INVALID_REPLICATION_FACTOR);
   assert.equal(create(cluster, 'stopping', -1, 6).replicationFactor, 3);
   for (const { isr } of cluster.image.topicByName('stopping')?.partitions.values() ?? [])
-    assert.deepEqual(isr.toSorted(), [1, 2]);
+    assert.deepEqual(new Set(isr), new Set([1, 2]));
   cluster.heartbeat(3, { wantFence: true });
   assert.equal(create(cluster, 'down').replicationFactor, 3);
 });
