@@ -26,7 +26,7 @@ function whenEmpty(cluster: TieredCluster, topic: string): Promise<void> {
 }
 
 for (const [kind, configs] of Object.entries({ local: {}, tiered })) {
-  test(`B24: a ${kind} record expires a week after its arrival, despite its timestamp, a move and restarts`, async (t) => {
+  test(`B24: a ${kind} record expires a week after its arrival, despite a move and restarts`, async (t) => {
     const cluster = await TieredCluster.start(t, 3);
     const { jackdaw } = cluster;
     await importInto(cluster, 'imported', 1, configs);
