@@ -97,7 +97,7 @@ test('produced records can be consumed, and deleting a non-empty topic requires 
   assert.equal(consumed.stdout, '0 a=1 \n1 b=2 \n2 c=3 \n3 d=4 h=x\n');
   const last = parsed<RecordJson>(await run(['consume', topic, '--offset', '-1', '-n', '1', '-f', 'json']));
   assert.deepEqual([last.offset, last.key, last.value], [3, 'd', '4']);
-  assert.equal((await run(['consume', topic, '--from-beginning', '-e', '--filter', 'key === "b"'])).stdout, '2\n');
+  assert.equal((await run(['consume', topic, '--from-beginning', '-e', '--match', 'key == "b"'])).stdout, '2\n');
   const rejected = await run(['topic', 'delete', topic]);
   assert.equal(rejected.code, 2);
   assert.match(rejected.stderr, /about 4 record\(s\).*\nhint: add --yes/);
