@@ -96,6 +96,12 @@ test('clients can neither write to the default dead-letter topic nor disable it'
   assert.equal(error?.codeName, 'INVALID_CONFIG');
 });
 
+test('the default dead-letter topic keeps its own retention', async () => {
+  const removal = { key: 'retention.ms', operation: 'delete', value: null } as const;
+  const { error } = await alterConfigs(client, { type: 'topic', name: defaultDeadLetterTopic }, [removal]);
+  assert.match(error?.message ?? '', /cannot be removed: retention.ms=-1/);
+});
+
 test("the topic's size limit applies without waiting for the retention check", async (t) => {
   const limits = { 'retention.bytes': '1048576', 'segment.bytes': '1048576' };
   assert.ifError(await setConfigs('topic', defaultDeadLetterTopic, limits));

@@ -1,7 +1,17 @@
 /** Tests that the brokers reject the deletion of what a feature depends on, while that feature has data. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { alterConfigs, apis, commitOffsets, deleteGroups, deleteTopics, listTopics, type Cluster } from '@jackdaw/client';
+import {
+  alterConfigs,
+  apis,
+  commitOffsets,
+  deleteGroups,
+  deleteTopics,
+  describeConfigs,
+  isDynamicConfig,
+  listTopics,
+  type Cluster,
+} from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { runJackdaw } from './run-jackdaw.ts';
@@ -75,6 +85,59 @@ test('_schemas is needed, and must stay compacted, until its subjects are perman
   assert.match(await deletionErrorsOf('_schemas'), /POLICY_VIOLATION/);
   await succeed('schema delete orders-value --permanent --yes');
   assert.equal(await deletionErrorsOf('_schemas'), '');
+});
+
+/** Sends an AlterConfigs request, which removes the overrides that it leaves out. Returns the error, or an empty string. */
+async function replaceConfigs(resourceName: string, values: Readonly<Record<string, string>>): Promise<string> {
+  const configs = Object.entries(values).map(([name, value]) => ({ name, value }));
+  const request = { resources: [{ resourceType: 2, resourceName, configs }], validateOnly: false };
+  return (await client.callAny(apis.alterConfigs, request)).responses[0]?.errorMessage ?? '';
+}
+
+async function overridesOf(name: string): Promise<Record<string, string>> {
+  const resource = { type: 'topic', name } as const;
+  const [described] = await describeConfigs(client, [resource]);
+  const entries = described?.entries.filter((entry) => isDynamicConfig(resource, entry)) ?? [];
+  return Object.fromEntries(entries.map((entry) => [entry.name, entry.value ?? '']));
+}
+
+test('the topics that brokers and queues create keep the configs that they need, even while they are empty', async () => {
+  await succeed('queue create sms --partitions 1');
+  await register('sms-value');
+  await commitOffsets(client, 'billing', { offsets: [{ topic: 'orders', partition: 0, offset: 0 }] });
+  await client.coordinatorOf('transaction', 'payments');
+  const needs = {
+    __consumer_offsets: 'cleanup.policy',
+    __transaction_state: 'cleanup.policy',
+    __share_group_state: 'retention.ms',
+    _schemas: 'cleanup.policy',
+    sms: 'retention.ms',
+    'sms.schedule': 'jackdaw.schedule.enable',
+    'dlq.sms': 'errors.deadletterqueue.group.enable',
+    'dlq.sms.redrive': 'cleanup.policy',
+  };
+  for (const [name, key] of Object.entries(needs)) {
+    const overrides = await overridesOf(name);
+    const larger = { 'max.message.bytes': '2000000' };
+    assert.match(await replaceConfigs(name, larger), new RegExp(`cannot be removed: .*${key}=${overrides[key]}`), name);
+    const { error } = await alterConfigs(client, { type: 'topic', name }, [{ key, operation: 'delete', value: null }]);
+    assert.equal(error?.codeName, 'POLICY_VIOLATION', name);
+    assert.deepEqual(await overridesOf(name), overrides);
+    assert.equal(await replaceConfigs(name, { ...overrides, ...larger }), '', name);
+  }
+  for (const change of ['__consumer_offsets cleanup.policy=compact,delete', '__share_group_state retention.ms=1000']) {
+    assert.match((await runJackdaw(cluster, `topic config set ${change} --yes`)).stderr, /must stay/);
+  }
+});
+
+test("an operator can change a queue's configs, and can remove them after lifting the protection", async () => {
+  await succeed('queue create fax --partitions 1');
+  await succeed('topic config set dlq.fax retention.ms=86400000 --yes');
+  assert.equal((await overridesOf('dlq.fax'))['retention.ms'], '86400000');
+  await succeed('queue update fax --retention 30d');
+  await succeed('topic config set dlq.fax jackdaw.protected=false');
+  await succeed('topic config unset dlq.fax retention.ms --yes');
+  await succeed('queue delete fax --yes');
 });
 
 test("a coordinator's topic is needed unless its protection is lifted", async () => {

@@ -86,7 +86,8 @@ test('a jobId adds one job across queues and a failover', async (t) => {
 test('a jobId is rejected on a queue without an id window, until create adds one', async (t) => {
   await cluster.createQueue('older');
   const change = { key: 'jackdaw.dedup.window.ms', operation: 'delete', value: null } as const;
-  await alterConfigs(await cluster.client(), { type: 'topic', name: 'older' }, [change]);
+  for (const one of [{ key: 'jackdaw.protected', operation: 'set', value: 'false' } as const, change])
+    assert.ifError((await alterConfigs(await cluster.client(), { type: 'topic', name: 'older' }, [one])).error);
   const queue = open(t, 'older');
   const results = await Promise.allSettled([queue.add(1), queue.add(2, { jobId: 'a' }), queue.add(3)]);
   assert.match(

@@ -14,12 +14,13 @@ import {
   type ApiError,
   type MetadataImage,
 } from '@jackdaw/metadata';
-import { deadLetterTopicKey, internalTopics, queueNames, redriveLogOf, schemasTopic } from '@jackdaw/protocol';
+import { deadLetterTopicKey, internalTopics, queueNames, schemasTopic } from '@jackdaw/protocol';
 import { isDeadLetterTopic } from '../../features/delivery/dead-letter-target.ts';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
 import type { AlteredResource } from './config-alterations.ts';
 import { leaderOffsetKey, leaderOffsetsOf } from './leader-offsets.ts';
 import { syncMetadata } from './metadata-sync.ts';
+import { checkNeededConfigs, deadLetterTopicOfLog, neededConfigsOf } from './needed-topic-configs.ts';
 
 /** A feature's need for the resource that a request would delete. */
 interface Dependency {
@@ -61,15 +62,18 @@ export function findNeededConfigs<R extends AlteredResource>(
 ): Promise<Map<R, ApiError>> {
   return findNeeded(broker, resources, (image, resource) => {
     const { resourceType, resourceName: name } = resource;
+    const isTopic = resourceType === configResourceTypes.topic;
+    const needed = isTopic && !isExempt(image, name) ? neededConfigsOf(image, name) : null;
     const isQueueGroup = resourceType === configResourceTypes.group && isLiveQueue(image, name);
-    const compacted = resourceType === configResourceTypes.topic ? compactedTopicDependencyOf(image, name) : null;
-    if (!isQueueGroup && compacted === null) return null;
+    if (!isQueueGroup && needed === null) return null;
     const changes = changesOf(image, resource);
     if ('errorCode' in changes) return null;
     const overrides = image.overridesOf(resourceType, name);
-    if (compacted !== null) {
-      const startsDeleting = overrides.get('cleanup.policy')?.trim() === 'compact' && isDeleting(changes.get('cleanup.policy'));
-      return startsDeleting ? { ...compacted, message: `The cleanup.policy must stay compact. ${compacted.message}` } : null;
+    if (needed !== null) {
+      const problem = checkNeededConfigs(needed, overrides, changes);
+      if (problem === null) return null;
+      // An empty topic needs its configs too, for the records that it will get.
+      return { message: `Topic ${name} ${problem} ${overrideHint(name)}`, hasData: () => Promise.resolve(true) };
     }
     const removed = queueGroupKeys.find((key) => overrides.has(key) && changes.get(key) === null);
     return removed === undefined
@@ -115,7 +119,6 @@ function topicDependencyOf(image: MetadataImage, topic: string, deleted: Readonl
 
 /** Returns the dependency on the schema registry's topic, or on a redrive log. */
 function compactedTopicDependencyOf(image: MetadataImage, topic: string): Dependency | null {
-  if (isExempt(image, topic)) return null;
   if (topic === schemasTopic) {
     const message =
       `Topic ${topic} holds the registry's schemas. Without them, ids would be reused, and records would be decoded with the ` +
@@ -152,22 +155,12 @@ function isLiveQueue(image: MetadataImage, name: string): boolean {
   return queueOfTopic(image, name) === name && image.mirrors.copyOf(name) === null;
 }
 
-function deadLetterTopicOfLog(topic: string): string | null {
-  const suffix = redriveLogOf('');
-  return topic.endsWith(suffix) ? topic.slice(0, -suffix.length) : null;
-}
-
 /** True for a request that empties the cluster, as test suites do between their tests. */
 function leavesNoTopic(image: MetadataImage, deleted: ReadonlySet<string>): boolean {
   for (const name of image.topicIdsByName.keys()) {
     if (!deleted.has(name) && name !== schemasTopic && !isBrokerTopic(image, name)) return false;
   }
   return true;
-}
-
-/** Without an override, a topic gets the brokers' default policy, which is usually `delete`. */
-function isDeleting(newPolicy: string | null | undefined): boolean {
-  return newPolicy === null || newPolicy?.includes('delete') === true;
 }
 
 async function hasRecords(broker: BrokerServices, topics: readonly string[]): Promise<boolean> {

@@ -9,7 +9,7 @@ import { defaultDeadLetterTopic, type CreateTopicsRequestDraft } from '@jackdaw/
 import type { DeadLetterTarget } from '../delivery/dead-letter-target.ts';
 
 /** These override every cluster default with which the topic could grow without limit, or lose or reject its records. */
-const configs = {
+export const defaultDeadLetterConfigs = {
   [deadLetterEnableKey]: 'true',
   'cleanup.policy': 'delete',
   'retention.ms': '-1',
@@ -27,7 +27,7 @@ export function newDefaultDeadLetterTopic(replicationFactor: number): CreateTopi
     numPartitions: 1,
     replicationFactor,
     assignments: [],
-    configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
+    configs: Object.entries(defaultDeadLetterConfigs).map(([name, value]) => ({ name, value })),
   };
 }
 
