@@ -13,7 +13,8 @@ export interface NamedDeadLetters {
 
 export async function resolveDeadLetters(cluster: Cluster, name: string): Promise<NamedDeadLetters> {
   const { topic, deadLetterTopic } = queueNames(name);
-  if (name.startsWith(queueNames('').deadLetterTopic)) return { deadLetterTopic: name, queueTopic: null };
+  if (name === defaultDeadLetterTopic || name.startsWith(queueNames('').deadLetterTopic))
+    return { deadLetterTopic: name, queueTopic: null };
   if ((await findTopic(cluster, deadLetterTopic)) !== null) return { deadLetterTopic, queueTopic: topic };
   // Accept any topic that is configured to receive dead letters, because the brokers may use another name prefix for such topics.
   if (await acceptsDeadLetters(cluster, name)) return { deadLetterTopic: name, queueTopic: null };
