@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test, type TestContext } from 'node:test';
-import { commitOffsets, createAcls, fetchOffsets, GroupConsumer, type Cluster } from '@jackdaw/client';
+import { commitOffsets, createAcls, describeGroupLag, fetchOffsets, GroupConsumer, type Cluster } from '@jackdaw/client';
 import { makeDirectory } from '@jackdaw/harness';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { jackdaw } from './warm-jackdaw.ts';
@@ -71,6 +71,25 @@ test('commands that start from the committed offset warn if that gives up an unc
   ]) {
     assert.match((await run(`group ${command}`)).stderr, /orders-0: group "replaying" may not have replayed offsets 1 to 3/);
   }
+});
+
+test('a group with an unconfirmed replay is not caught up, and the printed command confirms the replay', async (context) => {
+  const pollUntil = await startMember(context, 'pending', [3, 4, 0]);
+  await Promise.all([run('group reset-offsets pending --topic orders:0 --to-offset 1 --live --execute'), pollUntil(1)]);
+  await pollUntil.consumer.commit();
+  await pollUntil.consumer.close();
+  const status = async (): Promise<unknown[]> => {
+    const lag = await describeGroupLag(client, 'pending');
+    return [lag?.lag, lag?.pendingReplayRecords, lag?.trend, lag?.warnings];
+  };
+  assert.deepEqual(await status(), [0, 3, 'unconfirmed', ['pending-replay']]);
+  assert.match((await run('group describe pending')).stderr, /pending will read 3 record\(s\) of orders-0 again/);
+  const { stdout, stderr } = await run('group list');
+  assert.match(stdout, /^pending .* unconfirmed .* pending-replay$/m);
+  const command =
+    /confirm the replay with `.*(group reset-offsets pending .* --execute)/.exec(stderr)?.[1] ?? assert.fail(stderr);
+  assert.equal((await run(command)).code, 0);
+  assert.deepEqual(await status(), [0, 0, 'caught-up', []]);
 });
 
 test('a skip names the partitions without an offset, and copies nothing until they have one', async (context) => {

@@ -43,6 +43,8 @@ export type { GroupShardApi, Reply } from './shard-api.ts';
 export { memoryFullError, StateMemory } from './state-memory.ts';
 export { GroupShard } from './group-shard.ts';
 export { liveResetError } from './offsets/live-reset.ts';
+export type { VisibleOffsets } from './offsets/added-partitions.ts';
+export { resumeOffsetOf } from './offsets/reset-fence.ts';
 export { OffsetJumps } from './offsets/offset-jumps.ts';
 export { StandaloneConsumers } from './offsets/standalone-consumers.ts';
 export { isAdminTool } from './offsets/admin-tools.ts';

@@ -9,6 +9,7 @@ export function progressOf(index: number, lag: number): GroupProgress {
     expiresInSeconds: 590_000,
     deletedRecords: 0,
     skippedRecords: 0,
+    pendingReplayRecords: 0,
     mayOmitTopics: index === 1,
     warnings: [],
   };

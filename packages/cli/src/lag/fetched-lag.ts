@@ -96,6 +96,7 @@ function statusOf(
     expiresInSeconds: null,
     deletedRecords,
     skippedRecords: null,
+    pendingReplayRecords: null,
     offsetsBeyondEnd,
     warnings,
   };

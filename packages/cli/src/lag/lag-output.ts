@@ -22,6 +22,7 @@ export function lagFieldsOf(lag: GroupLag | undefined): LagFields {
     expiresInSeconds: lag?.expiresInSeconds ?? null,
     deletedRecords: lag?.deletedRecords ?? null,
     skippedRecords: lag?.skippedRecords ?? null,
+    pendingReplayRecords: lag?.pendingReplayRecords ?? null,
     offsetsBeyondEnd: lag?.offsetsBeyondEnd ?? null,
     countedPartitions: lag?.countedPartitions ?? null,
     omittedPartitions: lag?.omittedPartitions ?? null,
@@ -48,7 +49,7 @@ export function secondsText(seconds: number | null): string | null {
 
 /** Describes the trend in a sentence. Returns null if there is nothing to add to the table. */
 export function trendSentence({ groupId, trend, growthRate, catchUpSeconds }: GroupLag): string | null {
-  if (growthRate === null || trend === null || trend === 'caught-up') return null;
+  if (growthRate === null || trend === null || trend === 'caught-up' || trend === 'unconfirmed') return null;
   if (trend === 'steady') return `the lag of ${groupId} is steady, so the group is not catching up`;
   const rate = Math.abs(growthRate);
   const change = `the lag of ${groupId} is ${trend} by ${rate.toFixed(rate < 10 ? 1 : 0)} records/s`;
@@ -61,26 +62,33 @@ export function trendSentence({ groupId, trend, growthRate, catchUpSeconds }: Gr
 const maxNamedPartitions = 5;
 
 export function reportWarnings(out: Output, lag: GroupLag): void {
-  for (const warning of lag.warnings) {
-    const names = lag.partitions.filter((one) => one.warnings.includes(warning)).map((one) => `${one.topic}-${one.partition}`);
-    out.warn(warningText(warning, lag.groupId, abridged(names, maxNamedPartitions), lag));
-    if (warning === 'skipped') reportReplay(out, lag);
+  for (const warning of lag.warnings) reportWarning(out, lag, warning);
+}
+
+export function reportWarning(out: Output, lag: GroupLag, warning: LagWarning): void {
+  const names = lag.partitions.filter((one) => one.warnings.includes(warning)).map((one) => `${one.topic}-${one.partition}`);
+  out.warn(warningText(warning, lag.groupId, abridged(names, maxNamedPartitions), lag));
+  if (warning === 'skipped') {
+    // The skipped records are the oldest in their partitions, so a reset to the earliest offset replays them.
+    const command = resetCommand(lag, warning, '--to-earliest');
+    out.note(`to replay them and the records after them, run \`${command}\`; to accept the loss, use --to-current instead`);
+  } else if (warning === 'pending-replay') {
+    out.note(`if the group has processed them, confirm the replay with \`${resetCommand(lag, warning, '--to-current')}\``);
   }
 }
 
-/** The skipped records are the oldest in their partitions, so a reset to the earliest offset replays them. */
-function reportReplay(out: Output, { groupId, partitions }: GroupLag): void {
+/** Returns the command that resets the partitions which have the warning. */
+function resetCommand({ groupId, partitions }: GroupLag, warning: LagWarning, target: string): string {
   const byTopic = new Map<string, number[]>();
   for (const { topic, partition, warnings } of partitions) {
-    if (warnings.includes('skipped')) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
+    if (warnings.includes(warning)) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
   }
   const topics = Array.from(
     byTopic,
     ([topic, indexes]) => `--topic${topic.startsWith('-') ? '=' : ' '}${topic}:${indexes.join()}`,
   );
   const group = shellQuote(groupId.startsWith('-') ? `--group=${groupId}` : groupId);
-  const command = `jackdaw group reset-offsets ${group} ${topics.join(' ')} --to-earliest --live --execute`;
-  out.note(`to replay them and the records after them, run \`${command}\`; to accept the loss, use --to-current instead`);
+  return `jackdaw group reset-offsets ${group} ${topics.join(' ')} ${target} --live --execute`;
 }
 
 function warningText(warning: LagWarning, group: string, partitions: string, lag: LagStatus): string {
@@ -91,6 +99,10 @@ function warningText(warning: LagWarning, group: string, partitions: string, lag
   if (warning === 'stopped') return `${group} has no members, and has made no progress in ${partitions} for up to ${stalled}`;
   if (warning === 'deleted') return `${lag.deletedRecords} record(s) in ${partitions} were deleted before ${group} read them`;
   if (warning === 'skipped') return `${group} skipped ${lag.skippedRecords} record(s) that are still in ${partitions}`;
+  if (warning === 'pending-replay') {
+    const repeated = `${lag.pendingReplayRecords} record(s) of ${partitions}`;
+    return `${group} will read ${repeated} again after a restart or rebalance, because its replay is not confirmed`;
+  }
   if (warning === 'beyond-end') {
     const remedy = 'see `jackdaw group reset-offsets --help`';
     return `the offset of ${group} is beyond the end of ${partitions}, so it may skip records; ${remedy}`;

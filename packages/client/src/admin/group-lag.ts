@@ -24,6 +24,8 @@ export interface LagStatus {
   readonly deletedRecords: number | null;
   /** The records that the group has skipped, and that can still be replayed. */
   readonly skippedRecords: number | null;
+  /** The committed records that a new owner would read again, because the replay after a live reset is not confirmed. */
+  readonly pendingReplayRecords: number | null;
   /** How far committed offsets are above the ends of their partitions. */
   readonly offsetsBeyondEnd: number | null;
   readonly warnings: readonly LagWarning[];
@@ -184,6 +186,7 @@ function groupLagOf(group: MeasuredGroup, { stuckAfterMs = defaultStuckAfterMs }
     expiresInSeconds: known(lag.expiresInMs / 1_000),
     deletedRecords: known(lag.deletedRecords),
     skippedRecords: lag.skippedRecords >= 0 ? lag.skippedRecords : null,
+    pendingReplayRecords: lag.pendingReplayRecords >= 0 ? lag.pendingReplayRecords : null,
     offsetsBeyondEnd: known(lag.offsetsBeyondEnd),
     warnings: warningsOf(lag, group.hasMembers, stuckAfterMs),
   });

@@ -7,21 +7,24 @@ export interface LagMeasurement {
   readonly lagRecords: number;
   readonly lagMs: number;
   readonly offsetsBeyondEnd: number;
+  readonly pendingReplayRecords: number;
   /** The change of the lag, in records per second. */
   readonly growthRate: number;
   readonly consumeRate: number;
   readonly trendWindowMs: number;
 }
 
-export type LagTrend = 'caught-up' | 'shrinking' | 'steady' | 'growing';
+/** `unconfirmed`: the committed offsets are up to date, but the group may not have finished a replay. */
+export type LagTrend = 'caught-up' | 'unconfirmed' | 'shrinking' | 'steady' | 'growing';
 
 /**
  * `stuck`: the group has members, but makes no progress in a partition with unread records. `slow`: the same, but the partition's
  * consumer is working on a backlog in other partitions. `stopped`: the same without members. `retention`: unread records will
  * soon be deleted. `deleted`: that has happened. `skipped`: the group has also skipped records that the topic still has.
+ * `pending-replay`: a new owner would start below the committed offset, because the replay after a live reset is not confirmed.
  * `beyond-end`: a committed offset is above the end of its partition.
  */
-export type LagWarning = 'stuck' | 'slow' | 'stopped' | 'retention' | 'deleted' | 'skipped' | 'beyond-end';
+export type LagWarning = 'stuck' | 'slow' | 'stopped' | 'retention' | 'deleted' | 'skipped' | 'pending-replay' | 'beyond-end';
 
 /** The default of Kafka's `max.poll.interval.ms`, within which a healthy consumer makes progress. */
 export const defaultStuckAfterMs = 300_000;
@@ -44,19 +47,20 @@ export function trendOf(measurement: LagMeasurement): LagTrend | null {
   const { lagRecords, lagMs, offsetsBeyondEnd, growthRate, consumeRate, trendWindowMs } = measurement;
   // A committed offset beyond the log end says nothing about what the group has read, so the trend is unknown.
   if (offsetsBeyondEnd > 0) return null;
-  if (lagRecords === 0 || lagMs === 0) return 'caught-up';
+  const upToDate = measurement.pendingReplayRecords > 0 ? 'unconfirmed' : 'caught-up';
+  if (lagRecords === 0 || lagMs === 0) return upToDate;
   if (Number.isNaN(lagRecords) || Number.isNaN(growthRate)) return null;
-  if (lagMs <= commitIntervalMs && consumeRate > 0) return 'caught-up';
+  if (lagMs <= commitIntervalMs && consumeRate > 0) return upToDate;
   if (Math.abs(growthRate) * trendWindowMs <= consumeRate * commitIntervalMs) return 'steady';
   if (growthRate > 0) return 'growing';
   // Without consumption, the lag shrinks only because records are deleted.
   return consumeRate > 0 ? 'shrinking' : 'steady';
 }
 
-/** Returns Infinity if the lag is not shrinking, and NaN if the trend is unknown. */
+/** Returns Infinity if the lag is not shrinking, and NaN if the trend is unknown or unconfirmed. */
 export function catchUpMsOf(measurement: LagMeasurement): number {
   const trend = trendOf(measurement);
-  if (trend === null) return Number.NaN;
+  if (trend === null || trend === 'unconfirmed') return Number.NaN;
   if (trend === 'caught-up') return 0;
   return trend === 'shrinking' ? Math.round((measurement.lagRecords / -measurement.growthRate) * 1_000) : Infinity;
 }
@@ -68,9 +72,19 @@ export function warningsOf(
     retentionUsed,
     deletedRecords,
     skippedRecords,
+    pendingReplayRecords,
     offsetsBeyondEnd,
   }: Readonly<
-    Record<'stalledMs' | 'blockedMs' | 'retentionUsed' | 'deletedRecords' | 'skippedRecords' | 'offsetsBeyondEnd', number>
+    Record<
+      | 'stalledMs'
+      | 'blockedMs'
+      | 'retentionUsed'
+      | 'deletedRecords'
+      | 'skippedRecords'
+      | 'pendingReplayRecords'
+      | 'offsetsBeyondEnd',
+      number
+    >
   >,
   hasMembers: boolean,
   stuckAfterMs: number,
@@ -83,6 +97,7 @@ export function warningsOf(
   if (retentionUsed >= retentionWarningRatio) warnings.push('retention');
   if (deletedRecords > 0) warnings.push('deleted');
   if (skippedRecords > 0) warnings.push('skipped');
+  if (pendingReplayRecords > 0) warnings.push('pending-replay');
   if (offsetsBeyondEnd > 0) warnings.push('beyond-end');
   return warnings;
 }

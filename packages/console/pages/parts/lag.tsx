@@ -14,6 +14,7 @@ const badges: Readonly<Record<Warning, readonly [Tone, string]>> = {
   retention: ['warn', 'near retention'],
   deleted: ['bad', 'missed records'],
   skipped: ['bad', 'skipped records'],
+  'pending-replay': ['warn', 'pending replay'],
   'beyond-end': ['bad', 'offset beyond end'],
 };
 
@@ -65,7 +66,8 @@ export function LagSummary({ group }: { group: GroupDetail }) {
           <p class={badges[warning][0] === 'bad' ? 'problem' : 'note warn'} role="status">
             {warningText(warning, group)}
           </p>
-          {warning === 'skipped' && <Command text={replayCommand(group)} />}
+          {warning === 'skipped' && <Command text={resetCommand(group, warning, '--to-earliest')} />}
+          {warning === 'pending-replay' && <Command text={resetCommand(group, warning, '--to-current')} />}
         </Fragment>
       ))}
       {omittedPartitions > 0 && (
@@ -95,14 +97,14 @@ export function LagSummary({ group }: { group: GroupDetail }) {
   );
 }
 
-/** The skipped records are the oldest in their partitions, so a reset to the earliest offset replays them. */
-function replayCommand({ id, offsets }: GroupDetail): string {
+/** Returns the command that resets the partitions which have the warning. */
+function resetCommand({ id, offsets }: GroupDetail, warning: Warning, target: string): string {
   const byTopic = new Map<string, number[]>();
   for (const { topic, partition, warnings } of offsets) {
-    if (warnings.includes('skipped')) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
+    if (warnings.includes(warning)) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
   }
   const topics = Array.from(byTopic, ([topic, indexes]) => quoted(`--topic=${topic}:${indexes.join()}`));
-  return clusterCommand(`group reset-offsets ${quoted(`--group=${id}`)} ${topics.join(' ')} --to-earliest --live --execute`);
+  return clusterCommand(`group reset-offsets ${quoted(`--group=${id}`)} ${topics.join(' ')} ${target} --live --execute`);
 }
 
 function rateText(perSecond: number): string {
@@ -110,14 +112,14 @@ function rateText(perSecond: number): string {
 }
 
 function catchUpText(trend: GroupProgress['trend'], catchUpSeconds: number | null): string {
-  if (trend === null) return 'unknown';
+  if (trend === null || trend === 'unconfirmed') return 'unknown';
   if (catchUpSeconds === null) return 'never';
   return trend === 'caught-up' ? '–' : `in ${seconds(Math.ceil(catchUpSeconds))}`;
 }
 
 function warningText(
   warning: Warning,
-  { stalledSeconds, expiresInSeconds, retentionUsed, deletedRecords, skippedRecords }: GroupProgress,
+  { stalledSeconds, expiresInSeconds, retentionUsed, deletedRecords, skippedRecords, pendingReplayRecords }: GroupProgress,
 ): string {
   const stalled = seconds(stalledSeconds ?? 0);
   if (warning === 'stuck') return `The group is stuck: a partition with unread records has made no progress for ${stalled}.`;
@@ -128,6 +130,11 @@ function warningText(
   if (warning === 'skipped') {
     const replay = 'This command replays them, and the records after them:';
     return `The group skipped ${plural(skippedRecords ?? 0, 'record')} that can still be read. ${replay}`;
+  }
+  if (warning === 'pending-replay') {
+    const records = plural(pendingReplayRecords ?? 0, 'record');
+    const remedy = 'If it has processed them, this command confirms the replay:';
+    return `The group will read ${records} again after a restart or rebalance, because its replay is not confirmed. ${remedy}`;
   }
   if (warning === 'beyond-end')
     return 'A committed offset is beyond the end of its partition, so the group may skip records. Reset it.';

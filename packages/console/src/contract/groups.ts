@@ -5,11 +5,20 @@ import type { Message } from './messages.ts';
 export interface PartitionProgress {
   /** The age of the oldest unread record. */
   readonly lagSeconds: number | null;
-  readonly warnings: readonly ('stuck' | 'slow' | 'stopped' | 'retention' | 'deleted' | 'skipped' | 'beyond-end')[];
+  readonly warnings: readonly (
+    | 'stuck'
+    | 'slow'
+    | 'stopped'
+    | 'retention'
+    | 'deleted'
+    | 'skipped'
+    | 'pending-replay'
+    | 'beyond-end'
+  )[];
 }
 
 export interface GroupProgress extends PartitionProgress {
-  readonly trend: 'caught-up' | 'shrinking' | 'steady' | 'growing' | null;
+  readonly trend: 'caught-up' | 'unconfirmed' | 'shrinking' | 'steady' | 'growing' | null;
   /** The change of the lag, in records per second. */
   readonly growthRate: number | null;
   /** The estimated time until the lag reaches zero. Null unless the group is caught up or its lag is shrinking. */
@@ -27,6 +36,8 @@ export interface GroupProgress extends PartitionProgress {
   readonly deletedRecords: number | null;
   /** The records that the group has skipped, and that can still be replayed. */
   readonly skippedRecords: number | null;
+  /** The committed records that a new owner would read again, because the replay after a live reset is not confirmed. */
+  readonly pendingReplayRecords: number | null;
   /** True if the group's subscription is unknown, or includes a topic that the user may not describe. */
   readonly mayOmitTopics: boolean;
 }

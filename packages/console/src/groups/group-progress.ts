@@ -49,6 +49,7 @@ export function progressOf(lag: GroupLag | undefined): GroupProgress {
     expiresInSeconds: lag?.expiresInSeconds ?? null,
     deletedRecords: lag?.deletedRecords ?? null,
     skippedRecords: lag?.skippedRecords ?? null,
+    pendingReplayRecords: lag?.pendingReplayRecords ?? null,
     mayOmitTopics: lag?.mayOmitTopics ?? false,
     warnings: lag?.warnings ?? [],
   };

@@ -16,7 +16,7 @@ import type { ShardState } from '../shard-state.ts';
 import type { CommittedOffset, OffsetKey, PartitionOffsets } from './offset-store.ts';
 
 /** An offset as clients see it. */
-export type VisibleOffset = Pick<CommittedOffset, 'offset' | 'leaderEpoch' | 'metadata' | 'skippedBelow'>;
+export type VisibleOffset = Pick<CommittedOffset, 'offset' | 'leaderEpoch' | 'metadata' | 'skippedBelow' | 'fence'>;
 /** A topic's offsets by partition. `committed` is null while the partition's first commit is being written. */
 export type VisibleOffsets = ReadonlyMap<number, { readonly committed: VisibleOffset | null }>;
 

@@ -57,7 +57,7 @@ function activeFenceOf({ wallMs }: ShardState, value: StoredOffset): ResetFence 
 }
 
 /** Returns the offset at which a member starts. It is below the committed offset while that may be a position before a rewind. */
-export function resumeOffsetOf({ offset, fence }: CommittedOffset): number {
+export function resumeOffsetOf({ offset, fence }: Pick<CommittedOffset, 'offset' | 'fence'>): number {
   return fence === undefined || fence.resumeOffset < 0 ? offset : Math.min(offset, fence.resumeOffset);
 }
 

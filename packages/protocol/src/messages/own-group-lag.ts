@@ -49,6 +49,8 @@ const lagFields = {
   blockedMs: tagged(ownTag, withDefault(float64, -1)),
   /** The records that the group has skipped and the partition still has. −1 if the broker does not track them. */
   skippedRecords: tagged(ownTag + 1, withDefault(float64, -1)),
+  /** The committed records that a new owner would read again after a live reset. −1 if the broker does not report them. */
+  pendingReplayRecords: tagged(ownTag + 2, withDefault(float64, -1)),
 };
 
 export const describeGroupLagRequest = message(

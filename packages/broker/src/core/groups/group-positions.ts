@@ -8,7 +8,7 @@
  * Groups may fill the coordinator's memory, so they are read one at a time. A caller may yield to the event loop while it
  * iterates, and then sees later changes.
  */
-import type { GroupShard, GroupView } from '@jackdaw/coordinator';
+import type { GroupShard, GroupView, VisibleOffsets } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
 
 export interface GroupPositions {
@@ -27,10 +27,7 @@ export interface GroupPositions {
 export interface TopicPositions {
   readonly topic: string;
   /** The group's offsets by partition. `committed` is null while the partition's first commit is being written. */
-  readonly offsets: ReadonlyMap<
-    number,
-    { readonly committed: { readonly offset: number; readonly skippedBelow?: number } | null }
-  >;
+  readonly offsets: VisibleOffsets;
   /** True if the group consumes the whole topic, so partitions without a committed offset count as unread. */
   readonly isWhole: boolean;
 }

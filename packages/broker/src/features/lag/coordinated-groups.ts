@@ -1,6 +1,6 @@
 /** Lists the groups that this broker coordinates, with their position in every partition that counts toward their lag. */
 import { noOwner, type Slices } from '@jackdaw/base';
-import type { GroupShard, OwnerLookup } from '@jackdaw/coordinator';
+import { resumeOffsetOf, type GroupShard, type OwnerLookup } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { positionsOfGroup, recentGroupPositions, type GroupPositions } from '../../core/groups/group-positions.ts';
 import { shareGroupPartitions } from '../../core/groups/share-group-partitions.ts';
@@ -84,7 +84,8 @@ function committedPositions(group: GroupPositions, image: MetadataImage, room: n
     if (topic === null) continue;
     if (positions.length + (isWhole ? topic.partitions.size : offsets.size) > room) return null;
     for (const partition of (isWhole ? topic.partitions : offsets).keys()) {
-      const { offset: committed = -1, skippedBelow } = offsets.get(partition)?.committed ?? {};
+      const stored = offsets.get(partition)?.committed;
+      const { offset: committed = -1, skippedBelow } = stored ?? {};
       if (committed < 0 && !isWhole) continue;
       positions.push({
         topic: topic.name,
@@ -92,6 +93,7 @@ function committedPositions(group: GroupPositions, image: MetadataImage, room: n
         offset: Math.max(-1, Math.min(committed, logEnd)),
         finished: 0,
         skippedBelow,
+        replayLength: stored ? committed - resumeOffsetOf(stored) : 0,
       });
     }
   }

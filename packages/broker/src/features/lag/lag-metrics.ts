@@ -22,6 +22,11 @@ const rows: readonly Row[] = [
   ['retention_used_ratio', 'How close an unread record is to the retention limit, from 0 to 1', (lag) => lag.retentionUsed],
   ['deleted_records', "Records between the group's offsets and the log start offsets", (lag) => lag.deletedRecords],
   ['skipped_records', 'Records that the group has skipped, and that its topics still have', (lag) => lag.skippedRecords],
+  [
+    'pending_replay_records',
+    'Committed records that a new owner would read again, because the replay after a live reset is not confirmed',
+    (lag) => lag.pendingReplayRecords,
+  ],
   ['offsets_beyond_end', "How far the group's offsets are above the ends of their partitions", (lag) => lag.offsetsBeyondEnd],
   [
     'omitted_partitions',

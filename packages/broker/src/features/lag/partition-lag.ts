@@ -16,6 +16,8 @@ export interface Position {
   readonly finished: number;
   /** The group has skipped the records from the log start offset up to this offset. */
   readonly skippedBelow?: number | undefined;
+  /** How far below `offset` a new owner would start, because the replay after a live reset is not confirmed. */
+  readonly replayLength?: number;
 }
 
 export interface Lag {
@@ -28,6 +30,7 @@ export interface Lag {
   readonly expiresInMs: number;
   readonly deletedRecords: number;
   readonly skippedRecords: number;
+  readonly pendingReplayRecords: number;
   readonly offsetsBeyondEnd: number;
 }
 
@@ -37,6 +40,7 @@ export class PartitionLag implements Position {
   readonly offset: number;
   readonly finished: number;
   readonly skippedBelow: number;
+  readonly replayLength: number;
   /** The records that the group has finished since the last history sample. */
   consumed = 0;
   /** The monotonic time at which the timestamp was last read, or 0 if it never was. */
@@ -69,12 +73,16 @@ export class PartitionLag implements Position {
   #finishedTimestampMs: number = unreadTimestamps.missing;
 
   /** `previous` is the last measurement of the same group and partition. */
-  constructor({ topic, partition, offset, finished, skippedBelow = 0 }: Position, previous: PartitionLag | undefined) {
+  constructor(
+    { topic, partition, offset, finished, skippedBelow = 0, replayLength = 0 }: Position,
+    previous: PartitionLag | undefined,
+  ) {
     this.topic = topic;
     this.partition = partition;
     this.offset = offset;
     this.finished = finished;
     this.skippedBelow = skippedBelow;
+    this.replayLength = replayLength;
     if (previous === undefined) return;
     const progress = offset + finished - previous.offset - previous.finished;
     this.consumed = previous.consumed + (progress > 0 && previous.offset >= 0 ? progress : 0);
@@ -153,7 +161,9 @@ export class PartitionLag implements Position {
     const deletedRecords = hasMissedRecords ? Math.max(1, startOffset - position) : 0;
     const offsetsBeyondEnd = isShare ? 0 : Math.max(0, this.offset - endOffset);
     const skippedRecords = Math.max(0, Math.min(this.skippedBelow, endOffset) - startOffset);
-    if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords, skippedRecords, offsetsBeyondEnd };
+    const replayStart = Math.max(this.offset - this.replayLength, startOffset);
+    const pendingReplayRecords = Math.max(0, Math.min(this.offset, endOffset) - replayStart);
+    if (!this.#hasUnread) return { ...noLag, lagRecords, deletedRecords, skippedRecords, pendingReplayRecords, offsetsBeyondEnd };
     const stalledMs = this.stalledMs(context);
     return {
       lagRecords,
@@ -164,6 +174,7 @@ export class PartitionLag implements Position {
       expiresInMs: this.#expiresInMs < 0 ? Number.NaN : this.#expiresInMs,
       deletedRecords,
       skippedRecords,
+      pendingReplayRecords,
       offsetsBeyondEnd,
     };
   }
@@ -191,6 +202,7 @@ export const noLag: Lag = {
   expiresInMs: Number.NaN,
   deletedRecords: 0,
   skippedRecords: 0,
+  pendingReplayRecords: 0,
   offsetsBeyondEnd: 0,
 };
 
@@ -203,6 +215,7 @@ export const unknownLag: Lag = {
   expiresInMs: Number.NaN,
   deletedRecords: Number.NaN,
   skippedRecords: Number.NaN,
+  pendingReplayRecords: Number.NaN,
   offsetsBeyondEnd: Number.NaN,
 };
 
@@ -218,6 +231,11 @@ export function addLag(a: Lag, b: Lag): Lag {
     expiresInMs: nearer.expiresInMs,
     deletedRecords: knownOr(a.deletedRecords + b.deletedRecords, a.deletedRecords, b.deletedRecords),
     skippedRecords: knownOr(a.skippedRecords + b.skippedRecords, a.skippedRecords, b.skippedRecords),
+    pendingReplayRecords: knownOr(
+      a.pendingReplayRecords + b.pendingReplayRecords,
+      a.pendingReplayRecords,
+      b.pendingReplayRecords,
+    ),
     offsetsBeyondEnd: knownOr(a.offsetsBeyondEnd + b.offsetsBeyondEnd, a.offsetsBeyondEnd, b.offsetsBeyondEnd),
   };
 }

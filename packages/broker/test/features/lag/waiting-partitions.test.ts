@@ -74,6 +74,7 @@ test('a stall that an older broker reports is stuck', () => {
     retentionUsed: 0,
     deletedRecords: 0,
     skippedRecords: 0,
+    pendingReplayRecords: -1,
     offsetsBeyondEnd: 0,
   };
   assert.deepEqual(warningsOf(lag, true, defaultStuckAfterMs), ['stuck']);

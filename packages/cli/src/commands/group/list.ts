@@ -1,11 +1,11 @@
 /**
  * `jackdaw group list`: lists the groups of all coordinators, with their lag.
  */
-import { listGroups } from '@jackdaw/client';
+import { describeGroupLag, listGroups } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { repeatedOrBare } from '../../input/options.ts';
 import { listLags, stuckAfterOption } from '../../lag/group-lags.ts';
-import { lagFieldsOf, noHistoryWarning, secondsText, trendCell } from '../../lag/lag-output.ts';
+import { lagFieldsOf, noHistoryWarning, reportWarning, secondsText, trendCell } from '../../lag/lag-output.ts';
 import { kafkaGroupList } from '../../output/kafka-groups.ts';
 import { SilentBrokers } from '../../silent-brokers.ts';
 
@@ -59,6 +59,11 @@ export const command = defineCommand({
         }),
       whenEmpty: args.state === undefined && args.type === undefined ? 'no groups' : 'no groups match that state and type',
     });
+    for (const { groupId } of rows.filter(({ warnings }) => warnings.includes('pending-replay'))) {
+      // The list has only totals, and the command that confirms a replay names partitions.
+      const lag = await describeGroupLag(cluster, groupId);
+      if (lag?.warnings.includes('pending-replay') === true) reportWarning(context.out, lag, 'pending-replay');
+    }
     return silent.report(context.out, 'the groups that they coordinate');
   },
 });
