@@ -46,8 +46,11 @@ export async function scrape(
   release: Release,
   { login, authority, path = '/metrics' }: ScrapeOptions,
 ): Promise<{ status: number | undefined; body: string }> {
-  const options = { host: release.host, port: 9644, path, auth: login ?? null, agent: false };
-  const request = authority === undefined ? http.get(options) : https.get({ ...options, ca: authority });
+  // Prometheus connects to a pod's address, and checks the certificate against the service's name.
+  const host = await release.kubectl('get', 'pod', `${release.name}-0`, '-o', 'jsonpath={.status.podIP}');
+  const options = { host, port: 9644, path, auth: login ?? null, agent: false };
+  const request =
+    authority === undefined ? http.get(options) : https.get({ ...options, ca: authority, servername: release.host });
   const [response] = (await once(request, 'response')) as [IncomingMessage];
   return { status: response.statusCode, body: await text(response) };
 }

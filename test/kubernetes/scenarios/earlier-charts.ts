@@ -72,8 +72,11 @@ export async function upgradeFromLowLevel(trial: Trial): Promise<void> {
   await withChartOf(lastReleaseCommit, async (oldChart) => {
     // In restoreMode, the pod has its volume but no broker. The restore script's first part defines `as_node`.
     await release.helm('install', [oldChart, '-f', '-', '--set=restoreMode=true', '--wait', timeout], values);
-    const format = `eval "$(sed '/^data=/,$d' /etc/jackdaw/restore.sh)"; as_node server format --standalone -f jackdaw.version=6`;
-    await release.kubectl('exec', `${release.name}-0`, '--', 'sh', '-c', format);
+    const format = `eval "$(sed '/^data=/,$d' /etc/jackdaw/restore.sh)"; as_node server format --standalone`;
+    // The command has no option for this feature, so the test writes the file of initial levels itself.
+    const levels = JSON.stringify({ version: 1, levels: { 'jackdaw.version': 6 } });
+    const script = `${format}; echo '${levels}' > /var/lib/jackdaw/initial-features.json`;
+    await release.kubectl('exec', `${release.name}-0`, '--', 'sh', '-c', script);
     await release.uninstall();
     await release.install(values, oldChart);
   });
