@@ -11,7 +11,7 @@ import type { BrokerFeature } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import { isLoopbackHost } from '../../runtime/config/endpoints.ts';
 import { requiresLogin } from './client-login.ts';
-import { brokerMechanismsOf, findBrokerLogin } from './link-settings.ts';
+import { brokerMechanismsOf, findBrokerLogin, passwordPlaceholder, trustedNetworkKey } from './link-settings.ts';
 import { ListenerSettings } from './listener-settings.ts';
 
 export type LinkConfig = Pick<BrokerConfig, 'view' | 'listeners' | 'controllerListener' | 'linkProtection'>;
@@ -19,8 +19,6 @@ export type LinkConfig = Pick<BrokerConfig, 'view' | 'listeners' | 'controllerLi
 interface Registration {
   readonly features: readonly Pick<BrokerFeature, 'name'>[];
 }
-
-export const trustedNetworkKey = 'jackdaw.inter.broker.network.trusted';
 
 /** Registered by a broker whose clients must log in. Like the other capabilities, it is never finalized. */
 const clientLoginCapability: BrokerFeature = { name: 'jackdaw.login', minSupportedVersion: 0, maxSupportedVersion: 1 };
@@ -103,7 +101,7 @@ function loginLine(settings: ListenerSettings): string {
   const module = mechanism.startsWith('SCRAM') ? 'scram.ScramLoginModule' : 'plain.PlainLoginModule';
   return (
     `and listener.name.${settings.listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config=` +
-    `org.apache.kafka.common.security.${module} required username="broker" password="<a new secret>";`
+    `org.apache.kafka.common.security.${module} required username="broker" password="${passwordPlaceholder}";`
   );
 }
 

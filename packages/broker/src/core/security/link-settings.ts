@@ -20,6 +20,10 @@ import { TlsAcceptor } from './tls-acceptor.ts';
 import type { TlsContexts } from './tls-contexts.ts';
 import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';
 
+export const trustedNetworkKey = 'jackdaw.inter.broker.network.trusted';
+/** Stands for the inter-broker password in error messages and in the manual. */
+export const passwordPlaceholder = '<a new secret>';
+
 const handshakeTimeoutMs = 5_000;
 
 /** Returns null if inter-broker links are unprotected. `open` loads the controller listener's certificates. */
@@ -114,15 +118,29 @@ function expectTrustedHere(identity: TlsIdentity, settings: ListenerSettings): v
   if (!chainsToTrustStore(identity)) throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), notTrustedHere);
 }
 
-/** Returns the SASL login with which brokers authenticate each other. Throws SaslSettingError if there is none. */
+/** Returns the SASL login with which brokers authenticate each other. Throws SaslSettingError if it is missing or unsafe. */
 export function expectBrokerLogin(settings: ListenerSettings): BrokerLogin {
   const login = findBrokerLogin(settings);
-  if (login !== null) return login;
+  if (login !== null) {
+    if (!settings.view.boolean(trustedNetworkKey)) expectSecretPassword(login);
+    return login;
+  }
   const problem =
     'SASL_PLAINTEXT between brokers requires a shared username and password; set them in the JAAS config of the ' +
     "inter-broker listener (with Bitnami's variables, in KAFKA_INTER_BROKER_USER and KAFKA_INTER_BROKER_PASSWORD), " +
     'or use SASL_SSL with certificates';
   throw new SaslSettingError('security.inter.broker.protocol', problem);
+}
+
+/** A password that anyone can guess protects the controller listener no better than PLAINTEXT does. */
+function expectSecretPassword({ username, password }: BrokerLogin): void {
+  const isEmpty = password.trim() === '';
+  if (!isEmpty && password !== passwordPlaceholder && password !== '…') return;
+  const problem =
+    `the inter-broker password of "${username}" is ${isEmpty ? 'empty' : `the placeholder "${password}"`}, so any machine could ` +
+    'join as a broker and read all data; put the same secret in the JAAS config of every node, and check any variable or file ' +
+    'that it references. For a running cluster, see docs/operate/security.md#rotate-the-inter-broker-password';
+  throw new SaslSettingError('sasl.jaas.config', problem);
 }
 
 export function findBrokerLogin(settings: ListenerSettings): BrokerLogin | null {

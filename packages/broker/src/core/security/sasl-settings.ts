@@ -137,6 +137,12 @@ function mechanismSettings(settings: ListenerSettings, name: string): MechanismS
     // Accept the JAAS config's own username and password as a user, so that a new cluster can be bootstrapped. Users in the
     // metadata log take precedence.
     if (username !== undefined && password !== undefined) passwords.set(username, password);
+    // PLAIN rejects an empty password at login. SCRAM never sees the password, so it would accept one.
+    for (const [user, secret] of passwords) {
+      if (secret !== '') continue;
+      const remedy = 'set one, and check any variable or file that it references. If the user already exists, remove it here';
+      throw new SaslSettingError(settings.nameOf(jaasKey), `the password of "${user}" is empty; ${remedy}`);
+    }
     return { name, maxReauthMs, passwords };
   }
   if (passwords.size === 0) {

@@ -20,7 +20,8 @@ const threeNodes = { 'node.id': '1', 'controller.quorum.voters': '1@a:9093,2@b:9
 const problem = /could join as a broker without a login/;
 
 function load(settings: Settings): LoadedConfig {
-  return loadConfig({ env: {}, hostname: 'a', sets: Object.entries(settings).map(([key, value]) => `${key}=${value}`) });
+  const sets = Object.entries(settings).map(([key, value]) => `${key}=${value}`);
+  return loadConfig({ env: { EMPTY: '' }, hostname: 'a', sets });
 }
 
 function outcomeOf(settings: Settings): 'starts' | 'starts alone' | 'rejected' {
@@ -82,8 +83,37 @@ test('the lines in the error secure the links, without the credentials of a clie
     const [, map = '', key = '', login = ''] =
       /set listener\.security\.protocol\.map=(\S+) and ([\w.-]+)=([^;]+;)/.exec(error) ?? [];
     assert.ok(!load({ ...settings, 'listener.security.protocol.map': map }).ok);
-    const fixed = load({ ...settings, 'listener.security.protocol.map': map, [key]: login });
+    const pasted = load({ ...settings, 'listener.security.protocol.map': map, [key]: login });
+    assert.match(pasted.ok ? '' : pasted.errors.join(), /password of "broker" is the placeholder/);
+    const fixed = load({ ...settings, 'listener.security.protocol.map': map, [key]: login.replace(/<.*>/, 'k3Jx9') });
     assert.equal(fixed.ok ? fixed.config.linkProtection : fixed.errors.join(), 'login');
+  }
+});
+
+test('an empty inter-broker password is rejected, unless the network is trusted', () => {
+  for (const password of ['', ' ', '${env:EMPTY}']) {
+    const settings = {
+      ...sasl,
+      ...threeNodes,
+      listeners: 'CLIENT://:9092,CONTROLLER://:9093',
+      'listener.security.protocol.map': 'CONTROLLER:SASL_PLAINTEXT,CLIENT:SASL_PLAINTEXT',
+      'listener.name.controller.plain.sasl.jaas.config': users.replace(/user_.*/, `username="broker" password="${password}";`),
+    };
+    const loaded = load(settings);
+    assert.match(loaded.ok ? '' : loaded.errors.join(), /inter-broker password of "broker" is empty/);
+    assert.ok(load({ ...settings, ...trusted }).ok);
+  }
+});
+
+test('a configured SCRAM user cannot have an empty password', () => {
+  for (const user of ['user_admin=""', 'username="admin" password="${env:EMPTY}"']) {
+    const module = 'org.apache.kafka.common.security.scram.ScramLoginModule';
+    const loaded = load({
+      ...sasl,
+      listeners: 'CLIENT://:9092,CONTROLLER://127.0.0.1:9093',
+      'listener.name.client.scram-sha-512.sasl.jaas.config': `${module} required ${user};`,
+    });
+    assert.match(loaded.ok ? '' : loaded.errors.join(), /the password of "admin" is empty/);
   }
 });
 
