@@ -13,6 +13,7 @@ import {
 } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
 import { to } from '../core/security/access-guard.ts';
+import { canBeProviderUser } from '../core/security/provider-users.ts';
 import { lockedOutSuperUsers } from '../core/security/super-user-logins.ts';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { imageWaitMs } from './shared/acl-changes.ts';
@@ -30,9 +31,12 @@ export const alterUserScramCredentialsHandler = defineHandler({
     if (request.deletions.length > 0) await broker.configuredUsers.importUsers();
     const lockout = checkLockout(broker, request);
     if (lockout !== null) return errorResponse(request, lockout);
+    const providerUsers = request.upsertions
+      .map(({ name }) => name)
+      .filter((name) => !broker.configuredUsers.hasPassword(name) && canBeProviderUser(broker.config, name));
     connection.isAlteringUsers = true;
     try {
-      return await forward(broker, request);
+      return await forward(broker, { ...request, providerUsers });
     } finally {
       connection.isAlteringUsers = false;
     }

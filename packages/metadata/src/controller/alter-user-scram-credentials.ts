@@ -3,6 +3,7 @@
  *
  * The client sends a salted password, and only the keys derived from it are stored. Each user may be altered once per request
  * (`ScramControlManager`). Unlike in Kafka, a user's delegation tokens are removed together with its last credential.
+ * So are those of an identity provider's user whose name is given to a new user with a password.
  */
 
 import { pushAll } from '@jackdaw/base';
@@ -43,23 +44,29 @@ export function alterUserScramCredentials(
     records.push(outcome);
     return { user, ...noError };
   });
-  pushAll(records, tokenRemovals(image, records));
+  pushAll(records, tokenRemovals(image, records, new Set(request.providerUsers)));
   if (records.some(({ type }) => type === 'removeUserScramCredential') && hasFirstUsers(image)) {
     records.push(firstUsersEndRecord(0));
   }
   return { records, response: { throttleTimeMs: 0, results }, events: [] };
 }
 
-/** Removes the tokens that a deleted user owns, and those that it requested for other users, because it knows their secrets. */
-function tokenRemovals({ access }: MetadataImage, changes: readonly MetadataRecord[]): AccessRecord[] {
-  const deleted = new Set<string>();
+/** Removes the tokens of users who lose their names. That includes those requested for others, whose secrets the user knows. */
+function tokenRemovals(
+  { access }: MetadataImage,
+  changes: readonly MetadataRecord[],
+  providerUsers: ReadonlySet<string>,
+): AccessRecord[] {
+  const revoked = new Set<string>();
   for (const change of changes) {
     if (change.type === 'removeUserScramCredential' && access.users.get(change.name)?.size === 1)
-      deleted.add(`User:${change.name}`);
+      revoked.add(`User:${change.name}`);
+    if (change.type === 'userScramCredential' && providerUsers.has(change.name) && !access.users.has(change.name))
+      revoked.add(`User:${change.name}`);
   }
-  if (deleted.size === 0) return [];
+  if (revoked.size === 0) return [];
   return [...access.tokens.values()]
-    .filter(({ owner, requester }) => deleted.has(owner) || deleted.has(requester))
+    .filter(({ owner, requester }) => revoked.has(owner) || revoked.has(requester))
     .map(({ tokenId }) => ({ type: 'removeDelegationToken', tokenId }));
 }
 

@@ -23,6 +23,8 @@ export const alterUserScramCredentialsRequest = message(
     }),
     /** A Jackdaw extension: later requests will delete the other credentials of the users in `deletions`. */
     deletesWholeUsers: tagged(ownTag, boolean),
+    /** Set by the broker for the controller: the names in `upsertions` that a user of an identity provider may have had. */
+    providerUsers: tagged(ownTag + 1, array(string)),
   },
 );
 export type AlterUserScramCredentialsRequest = Body<typeof alterUserScramCredentialsRequest>;

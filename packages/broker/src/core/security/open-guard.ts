@@ -14,6 +14,7 @@ import { oauthExchange } from './oauth-exchange.ts';
 import { plainExchange } from './plain-exchange.ts';
 import { anonymous } from './principal.ts';
 import { principalMapping } from './principal-mapping.ts';
+import { isSharedUser } from './provider-users.ts';
 import type { SaslMechanism } from './sasl-login.ts';
 import {
   groupsDelimiterKey,
@@ -125,7 +126,7 @@ function openMechanism(one: MechanismSettings, parts: MechanismParts): SaslMecha
 /** The identity provider chooses its users' names, so a token must not get the permissions of a namesake in this cluster. */
 function checkTokenUser(name: string, sharedUsers: readonly string[], users: GuardServices['users']): string | null {
   if (name === anonymous.name) return `${name} is the user of unauthenticated clients`;
-  if (!users.hasPassword(name) || sharedUsers.includes(name) || sharedUsers.includes('*')) return null;
+  if (!users.hasPassword(name) || isSharedUser(name, sharedUsers)) return null;
   return (
     `a user with a password has the same name; set ${principalPrefixKey} to keep them apart, or add the name to ` +
     `${sharedUsersKey} if they are the same`

@@ -34,7 +34,7 @@ before(async () => {
       'sasl.enabled.mechanisms': 'SCRAM-SHA-256,SCRAM-SHA-512,PLAIN,OAUTHBEARER',
       'listener.name.sasl_ssl.plain.sasl.jaas.config':
         'org.apache.kafka.common.security.plain.PlainLoginModule required user_configured="secret";',
-      'jackdaw.sasl.oauthbearer.shared.users': 'migrating',
+      'jackdaw.sasl.oauthbearer.shared.users': 'migrating,sharing',
       'authorizer.class.name': 'StandardAuthorizer',
       'delegation.token.secret.key': 'secret',
     },
@@ -152,10 +152,29 @@ test('an access token is rejected for a SCRAM, PLAIN or anonymous user, unless t
   for (const name of ['migrating', 'newcomer']) assert.ok(await isOpen(await open(t, withAccessToken(name))));
 });
 
-test("an access token's connection closes when its name is given to a user with a password", async (t) => {
+test("an access token's connections and delegation tokens end when its name is given to a user with a password", async (t) => {
   const connections = await openOnAll(t, withAccessToken('squatter'));
+  const token = await createDelegationToken(expectDefined(connections[0], 'connected'));
+  connections.push(...(await openOnAll(t, token)));
   await createUser('squatter');
   await expectClosed(connections);
+  await assert.rejects(open(t, token), /Authentication failed/);
+});
+
+test('a shared user, a PLAIN user and an existing SCRAM user keep their delegation tokens when they get a password', async (t) => {
+  await createUser('existing');
+  await openOnAll(t, withPassword('existing'));
+  const logins: Readonly<Record<string, Sasl>> = {
+    sharing: withAccessToken('sharing'),
+    configured: { mechanism: 'PLAIN', username: 'configured', password: 'secret' },
+    existing: withPassword('existing'),
+  };
+  for (const [name, sasl] of Object.entries(logins)) {
+    const token = await createDelegationToken(await open(t, sasl));
+    await createUser(name, 'new');
+    await openOnAll(t, withPassword(name, 'new'));
+    assert.ok(await isOpen(await open(t, token)), name);
+  }
 });
 
 test('a token without the groups claim is subject to every group DENY, and keeps its other permissions', async (t) => {
