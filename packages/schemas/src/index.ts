@@ -7,7 +7,7 @@ export { dataCodecOf, schemaIdOf, schemaLengthOf, type DataCodec, isSameSchema, 
 export { NotQuickError, type Effort } from './data/data-limits.ts';
 export { exactJsonText, limitedJsonText, parseExactJson } from './data/exact-json.ts';
 export { InvalidDataError } from './data/invalid-data-error.ts';
-export { checkNoSchemaHeader, checkNoWriteRules, checkReadersFind } from './data/write-check.ts';
+export { checkNoSchemaHeader, checkNoWriteRules, checkReadersFind, withLatestWriteRules } from './data/write-check.ts';
 export { writeRulesField } from './registry/data-contract.ts';
 export { avroFormat, storedAvroFormat } from './avro/avro-format.ts';
 export { InvalidSchemaError } from './invalid-schema-error.ts';

@@ -66,8 +66,10 @@ async function schemaFor(schemas: StoredSchemas, subject: string, choice: Schema
   }
   const id = /^\d+$/.test(text) ? Number(text) : await schemas.register(subject, newSchema(choice));
   const schema = await schemas.withId(id, subject);
-  if (schema !== null) return schema;
-  throw new CommandError('NO_SCHEMA', `the registry has no schema with id ${id}`);
+  if (schema === null) throw new CommandError('NO_SCHEMA', `the registry has no schema with id ${id}`);
+  if (isStored(choice)) return schema;
+  const { withLatestWriteRules } = await import('@jackdaw/schemas');
+  return withLatestWriteRules(schema, await schemas.latestOf(subject));
 }
 
 /** Reads a schema from inline text or a file and determines its type. Exported for tests. */

@@ -16,6 +16,7 @@ import {
   RegistryError,
   subjectIn,
   topicOfSubject,
+  withLatestWriteRules,
   type SchemaType,
   type StoredSchema,
 } from '@jackdaw/schemas';
@@ -110,7 +111,8 @@ export class SchemaCodecs {
       const id = await schemas.idFor(subject, { type, text, references: [] }, user);
       // The request's further lookups must see this registration.
       this.#asOfMs = clock.monotonicMs();
-      return (await schemas.schemaOf(id, subject, user, this.#asOfMs)) ?? unknownSchema(id);
+      const found = (await schemas.schemaOf(id, subject, user, this.#asOfMs)) ?? unknownSchema(id);
+      return withLatestWriteRules(found, await schemas.versionOf(subject, 'latest', user));
     });
     return schema ?? unknownSchema(null);
   }

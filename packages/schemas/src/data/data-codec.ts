@@ -19,6 +19,11 @@ import { checkOf, type Check } from './json-schema-validator.ts';
 import { protobufData } from './protobuf-data.ts';
 import { expectOneProtobufEncoding } from './protobuf-versions.ts';
 
+export interface WriteRule {
+  readonly name: string;
+  readonly type: string;
+}
+
 export interface StoredSchema extends FlatReferences {
   readonly id: number;
   readonly type: SchemaType;
@@ -31,8 +36,10 @@ export interface StoredSchema extends FlatReferences {
    * to records that existed before the lookup.
    */
   readonly isFallback?: true;
-  /** The rules that a writer must execute, each as `name (TYPE)`. Absent if there are none. */
-  readonly writeRules?: readonly string[];
+  /** The rules that a writer must execute. Absent if there are none. */
+  readonly writeRules?: readonly WriteRule[];
+  /** The rules of the subject's latest version that apply too, because the writer sent a text and so chose no version. */
+  readonly latestWriteRules?: readonly WriteRule[];
   /** The Protobuf message type to encode, with or without its package. Defaults to the file's first message. */
   readonly message?: string;
 }

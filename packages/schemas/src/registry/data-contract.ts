@@ -60,11 +60,13 @@ export function hasRuleOfType(ruleSet: JsonObject | null, type: string): boolean
 }
 
 /** Returns the `StoredSchema` field that names the enabled rules of a serializer. Migration rules are for readers. */
-export function writeRulesField(ruleSet: JsonObject | null | undefined): { readonly writeRules?: readonly string[] } {
+export function writeRulesField(ruleSet: JsonObject | null | undefined): {
+  readonly writeRules?: readonly { readonly name: string; readonly type: string }[];
+} {
   if (ruleSet?.['enableAt'] === 'NONE') return {};
   const writeRules = [...rulesIn(ruleSet?.['domainRules']), ...rulesIn(ruleSet?.['encodingRules'])]
     .filter(({ mode, disabled }) => mode !== 'READ' && disabled !== true)
-    .map(({ name, type }) => `${textOf(name)} (${textOf(type)})`);
+    .map(({ name, type }) => ({ name: textOf(name) ?? '', type: textOf(type) ?? '' }));
   return writeRules.length === 0 ? {} : { writeRules };
 }
 
