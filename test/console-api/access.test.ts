@@ -130,7 +130,10 @@ test('an administrator creates and deletes users, ACLs and quotas through any br
     { principal: 'user:carl' },
     { principal: 'User:carl ' },
     { principal: 'Group:contractors' },
+    { principal: 'User:al,bob' },
+    { principal: 'User:CN=carl, O=Example' },
     { host: 'localhost' },
+    { host: '0.0.0.0' },
     { operation: 'read' },
   ];
   for (const mistake of mistakes)

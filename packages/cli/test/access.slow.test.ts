@@ -75,6 +75,19 @@ test('a literal name with an asterisk is not listed like a prefix', async () => 
   ]);
 });
 
+test('a principal that looks like a list is rejected, but a name that contains commas can be denied', async () => {
+  await expectOutputs([
+    ['acl deny al,bob write --topic lists', 1, /counts as one name.*\nhint: .*--for-later/],
+    ['acl deny User:CN=al;User:CN=bob write --topic lists', 1, /counts as one name/],
+    ['acl deny CN=al,O=Example write --topic lists --host 0.0.0.0/0', 0, /denied/],
+    ['acl deny Doe,Jane write --topic lists --for-later', 0, /denied/],
+    ['user create Doe,John --password secret-enough', 0, /Doe,John/],
+    ['acl deny Doe,John write --topic lists', 0, /denied/],
+    ['acl remove --topic lists -y', 0, /Doe,Jane/],
+    ['user delete Doe,John -y', 0, /Doe,John/],
+  ]);
+});
+
 test('without an authorizer, a DENY is stored only with --for-later, and an ALLOW always', async (context) => {
   const open = await startCluster({ brokers: 1 });
   context.after(() => open.stop());
@@ -102,6 +115,9 @@ test('invalid ACL, user and quota arguments are rejected with a hint', async () 
     ['acl deny rita read --topic * --resource-pattern-type prefixed', 2, /the literal name \* for all resources/],
     ['acl deny rita read --group *-eu', 2, /not a wildcard/],
     ['acl deny rita read --topic a,b', 2, /an ACL for each topic/],
+    ['acl deny rita read --group a,b', 2, /an ACL for each group/],
+    ['acl deny rita read --topic t --host 0.0.0.0', 2, /no client has the address 0\.0\.0\.0\nhint: use the host \*/],
+    ['acl deny rita read --topic t --host ::', 2, /no client has the address ::/],
     ['user create User:alice --password x', 2, /omit the User: prefix: alice/],
     ['quota set produce=1', 2, /whose quota\?/],
     ['quota set prodce=1 --user a', 2, /did you mean produce\?/],

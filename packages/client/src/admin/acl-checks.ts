@@ -10,6 +10,7 @@ import type { Acl } from './acls.ts';
 import { BrokerFanOut } from './broker-fan-out.ts';
 import { describeConfigs } from './configs.ts';
 import { fetchGroupAclWarning } from './principal.ts';
+import { listUsers } from './users.ts';
 
 export interface AclProblem {
   readonly problem: string;
@@ -21,11 +22,31 @@ export function checkAcl(acl: Acl): AclProblem | null {
   return checkPrincipal(acl.principal) ?? checkResourceName(acl) ?? checkHost(acl.host) ?? checkOperation(acl);
 }
 
-/** Returns why the brokers' current configs keep one of the ACLs from taking effect. Null if they do not, or cannot be read. */
+/** Returns why one of the ACLs would have no effect with the cluster's current users and configs. Null if none is known. */
 export async function fetchAclObstacle(cluster: Cluster, acls: readonly Acl[]): Promise<string | null> {
   const denied = acls.filter(({ permission }) => permission === 'DENY').map(({ principal }) => principal);
   const obstacle = denied.length === 0 ? null : await fetchDenyObstacle(cluster.probing(), denied).catch(() => null);
-  return obstacle ?? fetchGroupAclWarning(cluster, acls);
+  return obstacle ?? (await fetchGroupAclWarning(cluster, acls)) ?? fetchNameObstacle(cluster, acls);
+}
+
+/** These names are legal, and a provider or a mapping rule can produce them, so `checkAcl` must not rule them out. */
+async function fetchNameObstacle(cluster: Cluster, acls: readonly Acl[]): Promise<string | null> {
+  for (const principal of new Set(acls.map((acl) => acl.principal))) {
+    const doubt = checkSeparators(principal);
+    if (doubt === null) continue;
+    const names = principal.startsWith('User:') ? [principal.slice('User:'.length)] : [];
+    const users = names.length === 0 ? [] : await listUsers(cluster.probing(), names).catch(() => []);
+    if (users.length === 0) return `the principal ${JSON.stringify(principal)} ${doubt}`;
+  }
+  return null;
+}
+
+/** Commas are normal only in a distinguished name, such as a certificate's subject `CN=alice,O=Example`. */
+function checkSeparators(principal: string): string | null {
+  const isList = principal.includes('=') ? /[,;] *(User|Group):/.test(principal) : /[,;]/.test(principal);
+  if (isList) return 'counts as one name, not as a list; create an ACL for each user or group';
+  if (!/^User:.*=.*[^\\], +[\w.]+=/.test(principal)) return null;
+  return 'matches no certificate, because brokers write a subject without spaces after its commas';
 }
 
 /** A cluster without any authorizer rejects the ACL by itself. A managed Kafka service may have one and hide its config. */
@@ -63,8 +84,10 @@ function checkResourceName({ resourceType, resourceName: name, patternType }: Ac
   const isPrefix = patternType === 'PREFIXED';
   const subject = `the ${isPrefix ? 'prefix' : 'name'} ${JSON.stringify(name)}`;
   if (name !== name.trim()) return { problem: `${subject} begins or ends with a space`, remedy: 'remove the space' };
-  if (resourceType === 'TOPIC' && name.includes(','))
-    return { problem: `${subject} matches no topic`, remedy: 'create an ACL for each topic' };
+  if (resourceType !== 'USER' && name.includes(',')) {
+    const kind = resourceType.toLowerCase().replaceAll('_', ' ');
+    return { problem: `the comma in ${subject} does not make it a list`, remedy: `create an ACL for each ${kind}` };
+  }
   // The name of a USER resource is a principal, and a certificate's subject may contain an asterisk.
   if (!name.includes('*') || (name === '*' && !isPrefix) || (resourceType === 'USER' && !name.endsWith('*'))) return null;
   const prefix = name.slice(0, name.indexOf('*'));
@@ -76,6 +99,8 @@ function checkResourceName({ resourceType, resourceName: name, patternType }: Ac
 
 function checkHost(host: string): AclProblem | null {
   const [address = '', bits, ...rest] = host.split('/');
+  if (isIP(host) !== 0 && /^[0.:]+$/.test(host))
+    return { problem: `no client has the address ${host}`, remedy: 'use the host * for all addresses' };
   if (host === '*' || (isIP(address) !== 0 && (bits === undefined || /^\d+$/.test(bits)) && rest.length === 0)) return null;
   return {
     problem: `the host ${JSON.stringify(host)} is not an IP address or CIDR range`,
