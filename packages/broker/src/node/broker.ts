@@ -242,6 +242,7 @@ class RunningNode implements Broker {
     membership.stop();
     this.#parts.sickness.close();
     this.#parts.contact.close();
+    this.#parts.clockComparison.close();
     ownVote?.close();
     this.#foreignQuorum.close();
     this.#parts.passwordResets.close();

@@ -128,7 +128,8 @@ export class Coordinators implements Coordinator {
     const { config, platform, codecs, log, logManager } = this.#options;
     return {
       clock: platform.clock,
-      trustedWallMs: () => logManager.trustedWallMs(),
+      // At time 0 no offset or transactional id has expired, and a loaded transaction gets its whole timeout.
+      trustedWallMs: () => (logManager.mayDeleteByAge ? logManager.trustedWallMs() : 0),
       scheduler: platform.scheduler,
       codecs,
       loadReadBytes: config.view.number(settings.loadBufferBytes),

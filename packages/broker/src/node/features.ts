@@ -159,6 +159,12 @@ function createDedup(
   });
 }
 
+function retentionTimeOf(
+  logManager: FeatureDependencies['logManager'],
+): Pick<TieringBroker, 'retentionNowMs' | 'mayDeleteByAge'> {
+  return { retentionNowMs: () => logManager.trustedWallMs(), mayDeleteByAge: () => logManager.mayDeleteByAge };
+}
+
 function createTier(
   { environment, image, whenApplied, topicConfigs, controller, logManager, responseMemory }: FeatureDependencies,
   unfinishedJobs: UnfinishedJobs,
@@ -178,7 +184,7 @@ function createTier(
     codecs: nodeCodecs,
     image,
     whenApplied,
-    retentionNowMs: () => logManager.trustedWallMs(),
+    ...retentionTimeOf(logManager),
     limitExpiry: (replica) => unfinishedJobs.limitExpiry(replica),
     topicConfigs,
     controller,
@@ -203,7 +209,7 @@ function createBackup(dependencies: FeatureDependencies): BackupService {
       limits: environment.limits,
       image,
       whenApplied,
-      retentionNowMs: () => logManager.trustedWallMs(),
+      ...retentionTimeOf(logManager),
       replicas,
       topicConfigs,
       transactions: coordinators.transactions,
@@ -384,6 +390,7 @@ function createSchedules(dependencies: FeatureDependencies, copier: RecordCopier
       clock: platform.clock,
       scheduler: platform.scheduler,
       timers,
+      ...retentionTimeOf(dependencies.logManager),
       codecs: nodeCodecs,
       copier,
       recordCache: new RecordCache(environment.limits.memoryBytes),

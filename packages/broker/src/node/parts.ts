@@ -14,6 +14,7 @@ import type { DirectoryFailures } from '../core/storage/directory-failures.ts';
 import type { Maintenance } from '../core/storage/maintenance.ts';
 import { auditedController } from '../features/audit/audited-call.ts';
 import { FeatureHost } from '../features/host/feature-host.ts';
+import type { ClockComparison } from './clock-comparison.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { createFeatures } from './features.ts';
 import { HealthMonitor } from './health/health-monitor.ts';
@@ -30,7 +31,7 @@ import { createMembership, createOwnVote } from './wiring/cluster-membership.ts'
 import { createCoreServices } from './wiring/core-services.ts';
 import type { Cycles, OpenNode } from './wiring/dependencies.ts';
 import { createFrontEnds, type FrontEnds } from './wiring/front-ends.ts';
-import { createHealthWatches, type HealthWatches } from './wiring/health-watches.ts';
+import { createClockComparison, createHealthWatches, type HealthWatches } from './wiring/health-watches.ts';
 import {
   createAppender,
   createDirectoryFailures,
@@ -45,6 +46,7 @@ export interface NodeParts extends OpenNode, ClusterLinks, HealthWatches, FrontE
   readonly features: FeatureHost;
   readonly maintenance: Maintenance;
   readonly monitor: HealthMonitor;
+  readonly clockComparison: ClockComparison;
   readonly validationPool: ValidationPool;
   readonly services: BrokerServices;
   /** Handles requests from other brokers. */
@@ -119,6 +121,7 @@ export function assembleNode(environment: NodeEnvironment, { logManager, registr
     features,
     maintenance,
     monitor,
+    clockComparison: createClockComparison(node),
     validationPool,
     services,
     peerService,

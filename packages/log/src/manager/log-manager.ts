@@ -43,7 +43,6 @@ export class LogManager {
   readonly #directories: readonly LogDirectory[];
   /** The directories that could not be opened at startup. */
   readonly #unusable: readonly FailedDirectory[];
-  readonly #retentionClock: RetentionClock;
   readonly #loop: EventLoop;
   readonly #removed: RemovedLogs;
   readonly #found: FoundLogs;
@@ -53,6 +52,7 @@ export class LogManager {
   readonly #dueOffsetGuard: StallGuard;
   /** Moves logs between log directories. */
   readonly moves: LogMoves;
+  readonly retentionClock: RetentionClock;
 
   private constructor(options: SharedOptions, directories: readonly LogDirectory[], unusable: readonly FailedDirectory[]) {
     const opener = new LogOpener(options, () => [...this.logs()].reduce((sum, log) => sum + log.segmentCount, 0));
@@ -71,7 +71,7 @@ export class LogManager {
     const stalls = directories.length > 1 ? options.stalls : undefined;
     this.#compactionGuard = new StallGuard(stalls, compactionStallMs);
     this.#dueOffsetGuard = new StallGuard(stalls, stallMs);
-    this.#retentionClock = new RetentionClock(options.clock.wallMs(), options.clock.monotonicMs());
+    this.retentionClock = new RetentionClock(options.clock.wallMs(), options.clock.monotonicMs());
   }
 
   /**
@@ -261,9 +261,17 @@ export class LogManager {
 
   // Periodic work -----------------------------------------------------------------------------------------------
 
-  /** Returns the wall-clock time, ignoring sudden forward jumps. Use it for all age-based deletion (B19). */
+  /** False from startup until this node's clock has been compared with the other nodes' (B19). */
+  get mayDeleteByAge(): boolean {
+    return !this.retentionClock.isComparisonPending;
+  }
+
+  /**
+   * Returns the wall-clock time, corrected for forward jumps and for a lead over the other nodes. Use it for all age-based
+   * deletion, and only while `mayDeleteByAge` is true (B19).
+   */
   trustedWallMs(nowMs: number = this.#options.clock.wallMs()): number {
-    return this.#retentionClock.trust(nowMs, this.#options.clock.monotonicMs());
+    return this.retentionClock.trust(nowMs, this.#options.clock.monotonicMs());
   }
 
   /** Applies retention to every log, yielding to the event loop between logs, and then removes expired deleted files. */

@@ -31,3 +31,12 @@ test('B19: a large clock correction is accepted after several hours, and a small
     correctedMs + 900_000 + jumpAcceptanceMs,
   );
 });
+
+test("B19: a clock that is a minute ahead of the nodes' median is replaced by it, until it has been corrected", () => {
+  const clock = new RetentionClock(startMs + 60_000, 0);
+  clock.onComparison(startMs);
+  assert.equal(clock.trust(startMs + 60_000 + 2 * jumpAcceptanceMs, 2 * jumpAcceptanceMs), startMs + 2 * jumpAcceptanceMs);
+  const laterMs = 3 * jumpAcceptanceMs;
+  assert.equal(clock.trust(startMs + 59_000 + laterMs, laterMs), startMs + 59_000 + laterMs);
+  assert.equal(clock.trust(startMs - hourMs + laterMs, laterMs), startMs - hourMs + laterMs);
+});

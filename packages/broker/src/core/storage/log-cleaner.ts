@@ -81,7 +81,7 @@ export class LogCleaner {
   async runRound(): Promise<void> {
     const { broker, platform, shouldContinue } = this.#options;
     const { config, clock, codecs, logManager } = broker;
-    if (!config.view.boolean('log.cleaner.enable')) return;
+    if (!config.view.boolean('log.cleaner.enable') || !logManager.mayDeleteByAge) return;
     this.#hasCompacted = false;
     this.#lastRunMs = clock.monotonicMs();
     const maxKeys = Math.max(1, Math.floor(dedupeBufferBytes(config.view, memoryLimitOf(platform)) / bytesPerKey));

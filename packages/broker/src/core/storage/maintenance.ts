@@ -112,6 +112,7 @@ export class Maintenance {
           const isFull = this.#fullPaths.delete(directory.path);
           // Remove deleted files first too, because retention needs a little space for a new segment's producer snapshot.
           if (isFull) await logManager.removeDueFiles(Infinity, [directory]);
+          if (!logManager.mayDeleteByAge) return;
           await logManager.runRetention(clock.wallMs(), cleanupLimitOf, [directory], expiryLimitOf, onStartRaised);
           if (!isFull) return;
           await logManager.removeDueFiles(Infinity, [directory]);
@@ -208,7 +209,7 @@ async function retainDefaultDeadLetters({ logManager, replicas }: MaintainedBrok
   const log = logManager.get(defaultDeadLetterTopic, 0);
   const replica = log === undefined ? undefined : replicas.ofLog(log);
   if (log === undefined || replica === undefined || log.isOffline || logManager.directoryOf(log) !== directory) return;
-  if (log.config.retentionBytes < 0 || log.sizeBytes <= log.config.retentionBytes) return;
+  if (!logManager.mayDeleteByAge || log.config.retentionBytes < 0 || log.sizeBytes <= log.config.retentionBytes) return;
   try {
     const { deletedSegments } = await log.upkeep.retain(logManager.trustedWallMs(), replica.bounds.cleanupLimit);
     if (deletedSegments > 0) replica.notifyLogStart();

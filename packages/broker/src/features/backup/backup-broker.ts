@@ -20,8 +20,10 @@ export interface BackupBroker extends EventLoop {
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   readonly whenApplied: (index: RaftIndex) => Promise<void>;
-  /** The wall clock, without the sudden jumps that would make restore points expire (B19). */
+  /** The wall clock, without the errors that would make restore points expire (B19). */
   readonly retentionNowMs: () => number;
+  /** False until this broker's clock has been compared with the other nodes'. */
+  readonly mayDeleteByAge: () => boolean;
   readonly replicas: Pick<ReplicaManager, 'partitions' | 'ofTopic' | 'getById'>;
   readonly topicConfigs: Pick<TopicConfigs, 'of' | 'scheduledOf'>;
   readonly transactions: Pick<TransactionService, 'isLoaded'>;

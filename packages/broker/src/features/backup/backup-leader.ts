@@ -117,7 +117,7 @@ export class BackupLeader {
       const entries = await withCut(this.#broker, this.#peers, chain.sequenceToRecord, (cut) => this.#makePoint(chain, cut));
       this.#startedMs = startedMs;
       this.#failures = 0;
-      if (this.#isCollectionDue) void this.#collect(chain);
+      if (this.#isCollectionDue && this.#broker.mayDeleteByAge()) void this.#collect(chain);
       // Ignore a failed repack. It is tried again later, and if the cause persists, the next round reports it.
       await repack(this.#targetOf(chain), entries, startedMs + this.#intervalMs / 2).catch(rethrowIfAssertion);
     } catch (error) {

@@ -359,9 +359,9 @@ export class ScheduleLeader implements LeaderTask {
     const { replica, leader, broker } = this.#options;
     this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
     const { retentionMs } = broker.topicConfigs.of(replica.topicName);
-    if (retentionMs < 0) return;
+    if (retentionMs < 0 || !broker.mayDeleteByAge()) return;
     const immovable = Math.min(this.#state.firstImmovable(), this.#position);
-    const young = await replica.reader.offsetForTimestamp(leader, broker.clock.wallMs() - retentionMs, immovable);
+    const young = await replica.reader.offsetForTimestamp(leader, broker.retentionNowMs() - retentionMs, immovable);
     if (isError(young)) return;
     const expired = young?.offset ?? immovable;
     const start = await alignLogStart(this.#options, this.#state, Math.min(expired, this.#state.repeating.firstNeeded()));

@@ -11,6 +11,10 @@ import type { RecordCache } from './record-cache.ts';
 
 export interface SchedulingBroker extends EventLoop {
   readonly clock: Clock;
+  /** The wall clock, without the errors that would make retention delete records (B19). */
+  readonly retentionNowMs: () => number;
+  /** False until this broker's clock has been compared with the other nodes'. */
+  readonly mayDeleteByAge: () => boolean;
   readonly timers: Timers;
   readonly view: ConfigView;
   readonly limits: Limits;

@@ -196,7 +196,7 @@ export class TierLeader implements LeaderTask, RemoteLog {
   /** Applies retention, and starts the work that is due. Call it periodically, right after the store has passed its check. */
   maintain(): void {
     const { manifest } = this;
-    if (manifest === null || this.#aborter.signal.aborted) return;
+    if (manifest === null || this.#aborter.signal.aborted || !this.#resources.broker.mayDeleteByAge()) return;
     this.#trimLocalLog();
     const expiryLimit = this.#resources.broker.limitExpiry(this.#leadership.replica);
     this.deleteBefore(logStartOf(manifest, this.#localLog(), this.#settings(), expiryLimit));

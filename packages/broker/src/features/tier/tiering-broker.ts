@@ -19,8 +19,10 @@ export interface TieringBroker extends EventLoop {
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   readonly whenApplied: (index: RaftIndex) => Promise<void>;
-  /** The wall clock, without the sudden jumps that would make retention delete records (B19). */
+  /** The wall clock, without the errors that would make retention delete records (B19). */
   readonly retentionNowMs: () => number;
+  /** False until this broker's clock has been compared with the other nodes'. */
+  readonly mayDeleteByAge: () => boolean;
   /** Returns the offset from which records are kept past `retention.ms`, or Infinity. */
   readonly limitExpiry: (replica: Partition) => Offset;
   readonly topicConfigs: Pick<TopicConfigs, 'of' | 'tierSettingsOf'>;

@@ -107,6 +107,6 @@ export function runningNodes({ members, metadata, quorum }: NodeCore): NodeId[] 
   return nodeIds.filter((id) => id === quorum.softState.leaderId || brokers.get(id)?.fenced !== true);
 }
 
-function replicationAddressOf({ core, environment }: PeerSourceParts, id: NodeId): string | undefined {
+export function replicationAddressOf({ core, environment }: Omit<PeerSourceParts, 'services'>, id: NodeId): string | undefined {
   return core.members.addresses.get(id) ?? rpcAddressOf(core.metadata.image, id, environment.config.controllerListener.name);
 }
