@@ -126,20 +126,18 @@ test('mistakes during the recovery of a quorum', async (t) => {
     await expectRecovered(nodes);
   });
 
-  await t.test('replacements that start first and form a cluster stop when they meet the recovered one', async (context) => {
+  await t.test('replacements that start first form no cluster, and join the recovered one', async (context) => {
     const nodes = await OperatedNodes.create(context, original);
     for (const id of [2, 3]) await nodes.wipe(id);
     await recover(nodes, 1);
     await rejoin(nodes, 4);
     await start(nodes, 2, 3);
-    await nodes.whenReady(2, 3);
+    await whenReadinessSays(nodes, 2, /forms a new cluster only once every voter.*Start voter 1,/);
     await start(nodes, 4);
     await whenReadinessSays(nodes, 4, /waits for the node on which the quorum was recovered/);
     await start(nodes, 1);
-    await nodes.whenRejected('2 SupersededError', '3 SupersededError');
-    for (const id of [2, 3]) await rejoin(nodes, id);
     await expectRecovered(nodes);
-    assert.equal(nodes.rejections.length, 2);
+    assert.deepEqual(nodes.rejections, []);
   });
 
   await t.test('of two nodes that were both recovered, the second does not start until it has rejoined', async (context) => {

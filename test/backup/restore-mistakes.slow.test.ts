@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { loadConfig, openPoint, prepareRestore, systemPlatform, type OpenPoint } from '@jackdaw/broker';
 import { TransactionalProducer, type Cluster } from '@jackdaw/client';
-import { retryUntil } from '@jackdaw/harness';
+import { retryUntil, until } from '@jackdaw/harness';
 import { BackedUpCluster, key } from './backed-up-cluster.ts';
 import { OperatedNodes, timeoutMs, variationsOf, voterIds, type Step } from './operated-nodes.ts';
 
@@ -91,21 +91,26 @@ test('mistakes during the restore of a cluster', async (t) => {
 
   for (const hasMarker of [true, false]) {
     const release = hasMarker ? 'this release' : '0.4.0';
-    await t.test(`an empty majority that started first stops when it meets a node that ${release} restored`, async (context) => {
-      const nodes = await OperatedNodes.create(context);
-      await restore(nodes, 1);
-      if (!hasMarker) rmSync(join(nodes.directory, '1', 'raft', 'restored'));
-      await setClusterId(nodes);
-      await startAll(nodes, [2, 3]);
-      await nodes.whenReady(2, 3);
-      await nodes.start(1);
-      await nodes.whenRejected(notRestored(2), notRestored(3));
-      assert.deepEqual(nodes.runningIds, [1]);
-      await nodes.stop(1);
-      await startAll(nodes, [2, 3]);
-      assert.deepEqual(nodes.runningIds, [], 'they stay stopped while the restored node is down');
-      await followRemedy(nodes, [2, 3]);
-    });
+    await t.test(
+      `an empty majority that started first waits, and stops when it meets a node that ${release} restored`,
+      async (context) => {
+        const nodes = await OperatedNodes.create(context);
+        await restore(nodes, 1);
+        if (!hasMarker) rmSync(join(nodes.directory, '1', 'raft', 'restored'));
+        await setClusterId(nodes);
+        await startAll(nodes, [2, 3]);
+        await until('node 2 waits for node 1', async () => (await nodes.readinessOf(2)).includes('Start voter 1,'), {
+          timeoutMs,
+        });
+        await nodes.start(1);
+        await nodes.whenRejected(notRestored(2), notRestored(3));
+        assert.deepEqual(nodes.runningIds, [1]);
+        await nodes.stop(1);
+        await startAll(nodes, [2, 3]);
+        assert.deepEqual(nodes.runningIds, [], 'they stay stopped while the restored node is down');
+        await followRemedy(nodes, [2, 3]);
+      },
+    );
   }
 
   await t.test('an empty majority that starts later gets no vote that it would lose with its restore', async (context) => {

@@ -58,11 +58,11 @@ test('a lone broker with zookeeper.connect creates its topics, and advises setti
   assert.match(await (await fetch(`http://127.0.0.1:${adminPort}/api/v1/overview`)).text(), namesVoters);
 });
 
-test('the voters make one cluster of three brokers, and a replicated topic is created when the last joins', async (context) => {
+test('the voters make one cluster of three brokers when the last starts, and a replicated topic is created', async (context) => {
   const { brokers, voters, run } = await zooKeeperLayout(3);
   const first = start(context, { ...brokers[0], ...voters, KAFKA_CREATE_TOPICS: 'orders:1:3' });
   start(context, { ...brokers[1], ...voters });
-  await whenLogged(first, /failed to create orders, will retry/);
+  await whenLogged(first, /every voter has said that it is empty too\. Start voter 3,/);
   await whenLogged(start(context, { ...brokers[2], ...voters }), served);
   await until('the topic exists', async () =>
     (await run('topic describe orders -o kafka')).stdout.includes('ReplicationFactor: 3'),

@@ -11,7 +11,7 @@
 import { assert, type NodeId, type RaftIndex, type Term, buggify } from '@jackdaw/base';
 import type { RaftOptions } from './driver-contract.ts';
 import { RaftLog } from './log.ts';
-import type { RaftMessage } from './messages.ts';
+import type { RaftMessage, Vote } from './messages.ts';
 import type { Duplicate, Progress } from './progress.ts';
 import type { Divergence, HardState, RaftRole, VoterChange, VoterChangeState } from './types.ts';
 
@@ -70,8 +70,10 @@ export interface RaftCore {
   electionTimeoutTicks: number;
   /** The votes received in the current election from voters with the expected directory ID. */
   readonly votes: Map<NodeId, boolean>;
-  /** The voters that have replied to any pre-vote since startup (see `genesisGraceElections`). */
-  readonly preVoteResponders: Set<NodeId>;
+  /** The voters that have replied to any pre-vote since startup, and whether they granted the last one. */
+  readonly lastPreVoteReplies: Map<NodeId, boolean>;
+  /** The last vote request that this node received. It shows the directory of a leader, whose own messages do not. */
+  lastVoteRequest: Vote | null;
   ticksSinceStart: number;
   /** True from a restart until this node knows a leader or starts an election. */
   isRestarting: boolean;
@@ -141,7 +143,8 @@ export function createCore(options: RaftOptions): RaftCore {
     electionElapsedTicks: 0,
     electionTimeoutTicks: 0,
     votes: new Map(),
-    preVoteResponders: new Set(),
+    lastPreVoteReplies: new Map(),
+    lastVoteRequest: null,
     ticksSinceStart: 0,
     isRestarting: log.lastIndex() > 0 && (options.restartGraceTicks ?? 0) > 0,
     restartGraceEndTicks: null,

@@ -2,25 +2,29 @@
  * Detects a leader that lacks entries which this node knows to be committed.
  *
  * Raft rules that out (leader completeness, paper §5.4) as long as no voter forgets what it has acknowledged. A voter that is
- * restored from an old copy does forget, and can elect a leader together with a voter that lags. So does a majority of wiped
- * voters, which forms a new cluster while the others are down. This node may then have the only copy of the missing entries, so
- * it keeps its log and stops taking part in the quorum.
+ * restored from an old copy does forget, and can elect a leader together with a voter that lags. So do voters that formed
+ * a new cluster while their disks were missing. This node may then have the only copy of the missing entries, so it keeps its
+ * log and stops taking part in the quorum.
  */
 
 import type { RaftIndex, Term } from '@jackdaw/base';
+import type { RaftCore } from './core.ts';
 import { identitiesOfVoters } from './entries.ts';
 import type { RaftLog } from './log.ts';
-import type { Append, Heartbeat, InstallSnapshot, TimeoutNow } from './messages.ts';
+import type { Append, Heartbeat, InstallSnapshot, TimeoutNow, Vote } from './messages.ts';
 import type { Entry } from './types.ts';
 
 /** Whether the message contradicts the committed entries. Its term must not be older than this node's. */
-export function contradictsCommitted(log: RaftLog, message: Append | Heartbeat | InstallSnapshot | TimeoutNow): boolean {
+export function contradictsCommitted(
+  { log, lastVoteRequest }: RaftCore,
+  message: Append | Heartbeat | InstallSnapshot | TimeoutNow,
+): boolean {
   switch (message.kind) {
     case 'append':
       return (
         isImpossible(log, message.prevIndex, message.prevTerm) ||
         message.entries.some((entry) => isImpossible(log, entry.index, entry.term) || hasOtherContent(log, entry)) ||
-        replacesLeader(log, message)
+        replacesLeader(log, message, lastVoteRequest)
       );
     case 'heartbeat':
       return isImpossible(log, message.commitIndex, message.commitTerm);
@@ -51,13 +55,16 @@ function hasOtherContent(log: RaftLog, entry: Entry): boolean {
 }
 
 /**
- * Whether the leader records itself with another directory than the log that it continues. A leader is admitted before its term,
- * so this log must be another cluster's. The terms cannot show that, because every new cluster begins with the same ones.
+ * Whether the leader has campaigned or records itself with another directory than the log that it continues. A leader is admitted
+ * before its term, so this log must be another cluster's. The terms cannot show that, because every new cluster begins with the
+ * same ones.
  */
-function replacesLeader(log: RaftLog, { from, term, prevIndex, prevTerm, entries }: Append): boolean {
+function replacesLeader(log: RaftLog, { from, term, prevIndex, prevTerm, entries }: Append, vote: Vote | null): boolean {
   if (prevIndex > log.commitIndex && log.term(prevIndex) !== prevTerm) return false;
   let recorded = log.votersAt(Math.max(prevIndex, log.commitIndex)).identities.get(from);
+  const campaigned = vote?.from === from && vote.term === term ? vote.directoryId : undefined;
   for (const entry of entries) {
+    if (entry.term === term && recorded !== undefined && campaigned !== undefined && campaigned !== recorded) return true;
     if (entry.kind !== 'identities' && entry.kind !== 'voters') continue;
     const claimed = (entry.kind === 'voters' ? identitiesOfVoters(entry.voters) : entry.identities).get(from);
     if (entry.term === term && recorded !== undefined && claimed !== undefined && claimed !== recorded) return true;

@@ -5,9 +5,9 @@
  * - Leader lease: a voter that has heard from its leader within the election timeout ignores vote requests (E5). The lease only
  *   prevents disruption; safety never depends on it.
  * - Identities: a voter with a wiped disk neither campaigns nor votes, and the others report the mismatch to it (E9). A voter
- *   with no record of itself cannot tell a new cluster from a wiped disk. Before it forms a cluster, it therefore waits for
- *   replies from all voters, and settles for a majority only after a grace period. If its driver knows that there was a
- *   cluster (`isReturning`), it neither campaigns with an empty log nor votes for one.
+ *   with an empty log cannot tell a new cluster from a wiped disk. It therefore needs every voter's pre-vote, which only an
+ *   empty voter grants it. If its driver knows that there was a cluster (`isReturning`), it neither campaigns with an empty log
+ *   nor votes for one. A voter whose log has entries but no record of itself settles for a majority after a grace period.
  * - Restarts: a voter that was restored from an old copy can form a majority that lacks committed entries (divergence.ts). So
  *   the first election after a restart needs every voter's pre-vote, which only the most up-to-date log gets. After a grace
  *   period, a majority is enough.
@@ -125,6 +125,7 @@ function isRecognized(core: RaftCore, { from, directoryId, lastTerm, lastIndex }
 
 /** Grants at most one vote per term, and only to a candidate whose log is at least as up to date as the local one (E4). */
 export function handleVote(core: RaftCore, request: Vote): void {
+  core.lastVoteRequest = request;
   const isKnown = isRecognized(core, request);
   if (!isVoter(core) && !mayVote(core)) return;
   // A wiped voter must not even raise the term. A leader with a valid lease is protected, unless it requested the election.
@@ -178,7 +179,7 @@ function hasLeaderLease(core: RaftCore): boolean {
 export function handlePreVoteReply(core: RaftCore, reply: PreVoteReply): void {
   if (!core.log.votersInForce().ids.includes(reply.from)) return;
   handleUnknownIdentity(core, reply);
-  core.preVoteResponders.add(reply.from);
+  core.lastPreVoteReplies.set(reply.from, reply.isGranted);
   const isKnown = checkIdentity(core, reply.from, reply.directoryId);
   // A grant carries the proposed term. A rejection with a higher term makes this node adopt that term.
   if (!reply.isGranted && reply.term > core.term && isKnown) {
@@ -254,9 +255,16 @@ function awaitsOtherVoters(core: RaftCore): boolean {
 }
 
 function mayFormCluster(core: RaftCore): boolean {
-  const { identities, voters } = core.log.votersInForce();
-  if (voters !== null || identities.has(core.id) || core.preVoteResponders.size >= otherVoters(core).length) return true;
+  const { identities, voters, ids } = core.log.votersInForce();
+  if (core.log.lastIndex() === 0) return countOf(core, true) === ids.length;
+  if (voters !== null || identities.has(core.id) || core.lastPreVoteReplies.size >= otherVoters(core).length) return true;
   return core.ticksSinceStart >= genesisGraceElections * core.options.electionTicks;
+}
+
+/** Returns the voters that keep this node from forming a new cluster, because they have not said that they are empty. */
+export function awaitedVoters(core: RaftCore): NodeId[] {
+  if (core.log.lastIndex() > 0 || core.leaderId !== null || !mayCampaign(core)) return [];
+  return otherVoters(core).filter((id) => core.lastPreVoteReplies.get(id) !== true);
 }
 
 /**

@@ -18,7 +18,7 @@ export const observerSilentElections = 4;
 export const snapshotRetryElections = 20;
 
 /**
- * How many election timeouts a voter with no record of itself waits for ALL voters before it forms a cluster with only a
+ * How many election timeouts a voter whose log has entries, but no record of itself, waits for ALL voters before it settles for a
  * majority. This gives a voter that remembers an existing quorum time to reply (E9, elections.ts).
  */
 export const genesisGraceElections = 3;

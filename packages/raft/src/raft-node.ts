@@ -16,7 +16,7 @@ import { assert, type NodeId, type RaftIndex, sometimes } from '@jackdaw/base';
 import { createCore, hardStateOf, type RaftCore } from './core.ts';
 import type { RaftOptions, Ready } from './driver-contract.ts';
 import { followersOf, progressOf } from './duplicates.ts';
-import { mayCampaign, onNodeGone, onVotePersisted, startPreElection } from './elections.ts';
+import { awaitedVoters, mayCampaign, onNodeGone, onVotePersisted, startPreElection } from './elections.ts';
 import { entryBytes } from './entries.ts';
 import { successorOf, transferLeadership } from './leadership.ts';
 import type { RaftMessage } from './messages.ts';
@@ -64,6 +64,11 @@ export class RaftNode {
   /** Non-null once this node has left the quorum because a leader lacks committed entries. */
   get divergence(): Divergence | null {
     return this.#core.divergence;
+  }
+
+  /** The voters that must still say that they are empty before this empty node forms a new cluster. */
+  get awaitedVoters(): readonly NodeId[] {
+    return awaitedVoters(this.#core);
   }
 
   /** True from a start with `isLogUnverified` until this node has caught up with a leader. */

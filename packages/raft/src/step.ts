@@ -108,7 +108,7 @@ function stepFromLeader(core: RaftCore, message: Append | Heartbeat | InstallSna
     deposeStaleLeader(core, message);
     return;
   }
-  if (contradictsCommitted(core.log, message)) {
+  if (contradictsCommitted(core, message)) {
     core.divergence = { leaderId: message.from, commitIndex: core.log.commitIndex };
     becomeFollower(core, core.term, null);
     return;

@@ -119,13 +119,13 @@ test('E9: a voter recorded with another directory ID acts as an observer and nei
   assert.equal(reply?.isGranted, false);
 });
 
-test('E9: a fresh voter waits for all the others before it bootstraps a cluster with only a majority', () => {
-  const fresh = new NodeUnderTest();
+test('E9: a voter with no record of itself waits for all the others before it settles for a majority', () => {
+  const fresh = new NodeUnderTest({ entries: logOf([1]), hardState: { term: 1 } });
   const grant: RaftMessage = {
     kind: 'preVoteReply',
     from: 2,
     to: 1,
-    term: 1,
+    term: 2,
     directoryId: 'd2',
     isGranted: true,
     isUnknownIdentity: false,
@@ -140,7 +140,10 @@ test('E9: a fresh voter waits for all the others before it bootstraps a cluster 
 
   const rejected = new NodeUnderTest();
   rejected.node.campaign();
-  rejected.step(grant, { ...grant, from: 3, directoryId: 'd3', isGranted: false, isUnknownIdentity: true });
+  rejected.step(
+    { ...grant, term: 1 },
+    { ...grant, term: 1, from: 3, directoryId: 'd3', isGranted: false, isUnknownIdentity: true },
+  );
   assert.equal(rejected.node.status().noLeaderReason, 'notReadmitted');
   assert.deepEqual(only(rejected.tick(60), 'preVote'), []);
 });
@@ -173,4 +176,25 @@ test('E9: a voter follows a leader that an earlier leader has readmitted', () =>
   const voter = settledNode();
   voter.step(appendOf({ term: 2, prev: { term: 1, index: 3 }, entries }));
   assert.deepEqual([voter.node.divergence, voter.node.status().lastIndex], [null, 6]);
+});
+
+test('E9: an empty voter forms a cluster only once every voter has granted its pre-vote', () => {
+  const empty = new NodeUnderTest();
+  const replyOf = (from: number, isGranted: boolean): RaftMessage => {
+    const term = isGranted ? 1 : 0;
+    return { kind: 'preVoteReply', from, to: 1, term, directoryId: `d${from}`, isGranted, isUnknownIdentity: false };
+  };
+  const votesAfter = (...replies: RaftMessage[]): number => {
+    empty.tick(1_000);
+    empty.node.campaign();
+    return only(empty.step(...replies), 'vote').length;
+  };
+  assert.deepEqual(empty.node.awaitedVoters, [2, 3]);
+  assert.equal(votesAfter(replyOf(2, true)), 0);
+  assert.deepEqual(empty.node.awaitedVoters, [3]);
+  // A voter that has partitions but no metadata responds like this.
+  assert.equal(votesAfter(replyOf(2, true), replyOf(3, false)), 0);
+  assert.deepEqual(empty.node.awaitedVoters, [3]);
+  assert.equal(votesAfter(replyOf(2, true), replyOf(3, true)), 2);
+  assert.deepEqual(empty.node.awaitedVoters, []);
 });

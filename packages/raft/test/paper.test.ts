@@ -132,7 +132,7 @@ test('E5: a pre-vote with a stale term is rejected with the current term, which 
 });
 
 test('E5, E10: a pre-vote granted for an earlier term is not counted', () => {
-  const asker = new NodeUnderTest({ hardState: { term: 4 } });
+  const asker = new NodeUnderTest({ entries: logOf([1]), hardState: { term: 4 } });
   asker.node.campaign();
   const granted = { kind: 'preVoteReply' as const, to: 1, isGranted: true, isUnknownIdentity: false };
   asker.step({ ...granted, from: 2, directoryId: 'd2', term: 4 }, { ...granted, from: 3, directoryId: 'd3', term: 4 });

@@ -31,6 +31,7 @@ import { memoryWarningsOf } from '../runtime/platform/broker-limits.ts';
 import { assembleNode, type NodeParts } from './parts.ts';
 import type { PortsOptions } from './ports.ts';
 import type { PingRequestMessage } from '../runtime/rpc/messages.ts';
+import { withSecondClusterCheck } from './second-cluster-guard.ts';
 import { settledNode } from './settled-node.ts';
 import { settledReport, withoutTopics, type SettledReport } from './health/settled-report.ts';
 import { ShutdownWatch } from './shutdown-watch.ts';
@@ -340,7 +341,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     if (divergence !== null) return { isOk: false, reasons: [describeDivergence(divergence)] };
     if (foreignQuorum.problem !== null) return { isOk: false, reasons: [foreignQuorum.problem] };
     const report = health.ready(core.unreachedVoters.named, services.logManager.failed, parts.features.warnings());
-    const { missingMetadata } = core;
+    const missingMetadata = core.missingMetadata ?? core.waitForVoters;
     if (!report.isOk && core.quorum.status.noLeaderReason === 'majorityWiped') {
       return { ...report, reasons: [lostMajorityProblem, ...report.reasons] };
     }
@@ -390,7 +391,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
   return {
     rpcHandlers: lacksBrokerLogin(config)
       ? loneBrokerHandlers(environment, core.controllerService.handlePing)
-      : withCheckedPeers(environment.fence.incoming(rpcHandlers), peers),
+      : withCheckedPeers(withSecondClusterCheck(environment.fence.incoming(rpcHandlers), environment, core), peers),
     onConnectionsFull: (reason) => parts.outcomes.onConnectionsFull(reason),
     onRpcBound: (port) => core.onBound(port),
     clients: {

@@ -19,6 +19,7 @@ import { MetadataState } from '../core/quorum/metadata-state.ts';
 import { MinLevelWatch } from '../core/quorum/min-level-watch.ts';
 import {
   describeWaitForMetadata,
+  describeWaitForVoters,
   describeWaitToJoin,
   describeWaitToRejoin,
   expectNoEarlierMetadata,
@@ -143,6 +144,7 @@ export class NodeCore {
     this.unreachedVoters = new UnreachedVoters(options.platform.clock, (voter) => {
       const { peer, address, list } = voter;
       options.log.warn(voter, `voter ${peer} of ${list} is not reached at ${address}`);
+      if (this.waitForVoters !== null) options.log.warnRateLimited({}, this.waitForVoters);
     });
     this.transport = this.#createTransport();
     this.#minLevelWatch = new MinLevelWatch({
@@ -368,6 +370,7 @@ export class NodeCore {
       ownAddress: () => (this.endpoint === null ? '' : addressText(this.endpoint)),
       incarnationId,
       clusterId: () => clusterId,
+      recordedDirectoryOf: (id) => this.quorum.status.voters.find((voter) => voter.id === id)?.directoryId ?? null,
       registeredAt: (id) => rpcAddressOf(this.metadata.image, id, config.controllerListener.name) ?? null,
       onMessage: (message) => {
         this.quorum.step(message);
@@ -455,6 +458,12 @@ export class NodeCore {
     if (lastIndex === 0 && hasRejoined(platform.fs, config)) return describeWaitToRejoin(config);
     if (config.mustJoin === true && lastIndex === 0) return describeWaitToJoin(config);
     return hasLogs && lastIndex === 0 ? describeWaitForMetadata(config) : this.#minLevelWatch.problem;
+  }
+
+  /** Explains the wait if this empty node would form a new cluster, but for voters that may have data. Null otherwise. */
+  get waitForVoters(): string | null {
+    const { awaitedVoters } = this.quorum;
+    return awaitedVoters.length === 0 ? null : describeWaitForVoters(awaitedVoters);
   }
 
   /** The voters that do not count toward a majority, because their disk was replaced and they have not been readmitted yet. */

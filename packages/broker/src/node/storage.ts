@@ -11,6 +11,7 @@ import {
   hasRejoined,
   quorumDirectory,
 } from '../core/quorum/missing-metadata.ts';
+import { expectNoSecondCluster } from '../core/quorum/second-cluster.ts';
 import { expectNoUnfinishedRestore } from '../features/backup/restore/restore-marker.ts';
 import { isIndispensable } from '../core/storage/directory-failures.ts';
 import { removeImpossibleEpochs } from '../core/storage/impossible-epochs.ts';
@@ -38,6 +39,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
   checkQuorumDirectory(platform.fs, config);
   expectNoMissedRestore(platform.fs, config);
   expectNotSuperseded(platform.fs, config);
+  expectNoSecondCluster(platform.fs, config);
   makeRoomToStart(environment);
   await expectNoIncompatibleNodes(environment);
   await expectBrokerLoginIfNeeded(environment);

@@ -12,7 +12,7 @@ export const conflictCodes: ReadonlySet<string> = new Set([idTaken, earlierRelea
 
 /** Converts disk failures and node id conflicts into a CommandError, so that they are not reported as bugs. */
 export function explainFatal(error: unknown, config: BrokerConfig): unknown {
-  const explained = ['StorageError', 'SupersededError', 'NotRestoredError', 'OlderNodesError'];
+  const explained = ['StorageError', 'SupersededError', 'NotRestoredError', 'OlderNodesError', 'ForeignQuorumError'];
   if (error instanceof Error && explained.includes(error.name)) return explainStart(error, config);
   if (error instanceof Error && error.name === 'NodeIdTakenError') {
     return new CommandError(idTaken, error.message, { hint: 'remedy' in error ? String(error.remedy) : '', cause: error });

@@ -69,6 +69,18 @@ function withWipedVoters(seed: number, clusterId: string | null, work: (sweep: S
   });
 }
 
+/** Starts the survivor once without its disks, so that every voter says that it is empty. */
+function formEmptyCluster(sweep: SweepCluster): void {
+  const [wiped, survivor] = [sweep.cluster.node(1), sweep.cluster.node(3)];
+  const kept = { disk: survivor.disk.cloneDurable(), database: survivor.database.image() };
+  survivor.copyDisksOf({ disk: wiped.disk.cloneDurable(), database: wiped.database.image() });
+  start(sweep, [1, 2, 3]);
+  sweep.until('the empty cluster forms', () => sweep.cluster.image?.brokers.size === 3);
+  survivor.kill('killed', 'processOnly');
+  survivor.copyDisksOf(kept);
+  sweep.run(10_000);
+}
+
 /** Follows the survivor's advice, and expects its record on every broker. */
 function expectRecovery(sweep: SweepCluster, rejoiningIds: readonly number[]): void {
   const record = Uint8Array.from(sweep.cluster.node(3).disk.contentOf(segment) ?? assert.fail());
@@ -104,9 +116,22 @@ for (const [kind, clusterId] of Object.entries({ derived: null, formatted: forma
     }));
 }
 
-test('E9: the survivor names the recovery if the empty cluster has another id', () =>
+test('E9: two wiped voters form no cluster while the survivor is down, and name it', () =>
+  withWipedVoters(1, null, (sweep) => {
+    for (const id of [1, 2]) sweep.cluster.node(id).start();
+    sweep.run(120_000);
+    assert.equal(sweep.cluster.controller, null);
+    assert.ok(sweep.lines.some((line) => line.includes('Start voter 3,')));
+    sweep.cluster.node(3).start();
+    sweep.run(10_000);
+    assert.ok(hasAdvised(sweep, 3));
+    expectRecovery(sweep, []);
+  }));
+
+test('E9: the survivor names the recovery if the wiped voters have derived another cluster id', () =>
   withWipedVoters(1, formattedId, (sweep) => {
-    start(sweep, [1, 2]);
+    for (const id of [1, 2]) sweep.cluster.node(id).start();
+    sweep.run(10_000);
     sweep.cluster.node(3).start();
     sweep.run(10_000);
     assert.deepEqual(
@@ -119,7 +144,7 @@ for (const [history, isRestarted] of Object.entries({ 'in its first term': false
   test(`E9: the survivor stays out of an empty cluster ${history}, and its advice saves the records`, async () => {
     for (const seed of [1, 2]) {
       await withWipedVoters(seed, null, (sweep) => {
-        start(sweep, [1, 2]);
+        formEmptyCluster(sweep);
         // The new log is then longer than the survivor's, and has the same term where that ends.
         sweep.withClient('create topics', async (connection) => {
           for (let i = 0; i < 20; i++) await createTopics(connection, [{ name: `new-${i}`, assignments: [[1, 2]] }]);

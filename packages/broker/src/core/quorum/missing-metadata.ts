@@ -10,6 +10,7 @@
  * `meta.properties` is no evidence of earlier use: `jackdaw server format` and an interrupted first start leave it too.
  */
 import { join } from 'node:path';
+import type { NodeId } from '@jackdaw/base';
 import { parsePartitionDirectory, StorageError, type Fs } from '@jackdaw/log';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import { isSuperseded, SupersededError } from './generation.ts';
@@ -126,6 +127,16 @@ export function describeWaitForMetadata(config: BrokerConfig): string {
     'leader, and will not form a new cluster. If no leader appears, mount the disk that holds the metadata, or correct ' +
     'log.dirs or metadata.log.dir. If that disk is lost, run `jackdaw server recover-quorum` on a node that still has the ' +
     'metadata. Only to start a new cluster without the old topics, empty the log directories of every node'
+  );
+}
+
+/** Explains why a voter with an empty log does not form a new cluster. */
+export function describeWaitForVoters(voterIds: readonly NodeId[]): string {
+  const named = `voter${voterIds.length > 1 ? 's' : ''} ${voterIds.join(', ')}`;
+  return (
+    `this node has no metadata, and forms a new cluster only once every voter has said that it is empty too. Start ${named}, ` +
+    'or check the logs there. A voter whose data is lost for good counts once you run `jackdaw server start` for it with an ' +
+    'empty directory'
   );
 }
 

@@ -187,6 +187,11 @@ export class QuorumDriver {
     return this.#node.divergence;
   }
 
+  /** The voters that must still say that they are empty before this empty node forms a new cluster. */
+  get awaitedVoters(): readonly NodeId[] {
+    return this.#node.awaitedVoters;
+  }
+
   /** The voter set in the log, or null while the configured voters apply. */
   get voters(): Voters | null {
     return this.#node.voters;

@@ -35,6 +35,8 @@ export interface RaftTransportOptions {
   readonly incarnationId: string;
   /** Returns the cluster id, or '' until it is known. */
   readonly clusterId: () => string;
+  /** Returns the directory id that this node's log records for a voter, or null if it has none. */
+  readonly recordedDirectoryOf: (nodeId: NodeId) => string | null;
   /** Returns a broker's registered `host:port`, or null if it is not registered. */
   readonly registeredAt: (nodeId: NodeId) => string | null;
   readonly onMessage: (message: RaftMessage) => void;
@@ -163,7 +165,15 @@ export class RaftTransport {
       timers,
       id,
       clusterId,
-      headers: () => ({ [nodeIdHeader]: String(nodeId), [clusterIdHeader]: clusterId(), [addressHeader]: ownAddress() }),
+      headers: () => {
+        const directoryId = this.#options.recordedDirectoryOf(id);
+        return {
+          [nodeIdHeader]: String(nodeId),
+          [clusterIdHeader]: clusterId(),
+          [addressHeader]: ownAddress(),
+          ...(directoryId !== null && { [voterIdHeader]: String(id), [voterDirectoryHeader]: directoryId }),
+        };
+      },
       onFrame: (frame) => this.#onFrame(frame),
       onReached: (address) => onReached(id, address),
       onBroken: (reason) => {
@@ -237,6 +247,23 @@ export class RaftTransport {
 const nodeIdHeader = 'jackdaw-node-id';
 const clusterIdHeader = 'jackdaw-cluster-id';
 const addressHeader = 'jackdaw-address';
+const voterIdHeader = 'jackdaw-voter-id';
+const voterDirectoryHeader = 'jackdaw-voter-directory-id';
+
+/** The voter that a stream is meant for, as the caller's log records it. */
+export interface VoterCall {
+  readonly voterId: NodeId;
+  readonly directoryId: string;
+  /** The caller's `host:port`, or '' if it does not know it. */
+  readonly callerAddress: string;
+}
+
+/** Returns null if the caller's log has no record of the node that it calls. */
+export function voterCallOf(headers: RpcHeaders): VoterCall | null {
+  const directoryId = headers[voterDirectoryHeader];
+  if (directoryId === undefined) return null;
+  return { voterId: Number(headers[voterIdHeader]), directoryId, callerAddress: headers[addressHeader] ?? '' };
+}
 
 /** Returns an error if the stream is from another cluster, or null. An unknown cluster id on either side matches anything. */
 export function clusterMismatch(headers: RpcHeaders, own: string): ValidationError | null {

@@ -26,6 +26,7 @@ function transportWith(answering: ReadonlyMap<string, string>) {
     ownAddress: () => 'one:1',
     incarnationId: 'own',
     clusterId: () => 'c',
+    recordedDirectoryOf: () => null,
     registeredAt: () => 'two:1',
     onMessage: ignore,
     onReached: ignore,

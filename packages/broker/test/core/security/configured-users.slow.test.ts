@@ -130,7 +130,8 @@ const doorsOf = (...running: readonly number[]): string[] =>
 test('of three configured passwords one is valid on all brokers, and none after a deletion', async (context) => {
   const trio = await Trio.create(context);
   const lineOf = (id: number): string => `username="admin" password="of-${id}"`;
-  await Promise.all([1, 2].map((id) => trio.start(id, lineOf(id))));
+  await Promise.all(ids.map((id) => trio.start(id, lineOf(id === 3 ? 1 : id))));
+  await trio.stop(3);
   const doors = await Promise.all([1, 2].map((id) => trio.letInBy('admin', `of-${id}`)));
   const [valid] = [1, 2].filter((_, i) => (doors[i]?.length ?? 0) > 0);
   assert.deepEqual(doors.flat().toSorted(), doorsOf(1, 2), 'one password, at both brokers');
