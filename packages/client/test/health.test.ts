@@ -36,6 +36,8 @@ function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport>
       damage: [],
       droppedLogLines: 0,
       lastLogDropMs: 0,
+      requiredSettings: [],
+      configMismatches: [],
       ignoredConfigs: [],
       ...changes[nodeId - 1],
     };

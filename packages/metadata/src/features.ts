@@ -103,6 +103,11 @@ export function supportsOffsetJumps(image: Pick<ImageContents, 'features'>): boo
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/** Whether registrations carry what the brokers' config files say, and the metadata remembers the settings that protect data. */
+export function supportsRememberedSettings(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

@@ -6,7 +6,7 @@ import type { NodeId, RaftIndex } from '@jackdaw/base';
 import type { AccessImage } from './access/access-image.ts';
 import type { MirrorImage } from './mirrors/mirror-image.ts';
 import type { PartitionRegistration } from './partition-registration.ts';
-import type { BrokerEndpoint, BrokerFeature } from './records.ts';
+import type { BrokerEndpoint, BrokerFeature, FileSetting } from './records.ts';
 import type { TierImage } from './tier-image.ts';
 import type { BrokerLocation } from './topology.ts';
 
@@ -26,6 +26,8 @@ export interface BrokerRegistration extends BrokerLocation {
   readonly brokerEpoch: number;
   readonly endPoints: readonly BrokerEndpoint[];
   readonly features: readonly BrokerFeature[];
+  /** Null until the broker has reported its config file, which it does from `jackdaw.version` 8. */
+  readonly fileSettings: readonly FileSetting[] | null;
   /** A fenced broker leads no partitions, is in no ISR and is hidden from clients. */
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;

@@ -112,6 +112,8 @@ export type RegisterBrokerRecord = RecordOf<'registerBroker'>;
 export type BrokerEndpoint = RegisterBrokerRecord['endPoints'][number];
 /** The inclusive range of levels that a broker supports for a feature. */
 export type BrokerFeature = RegisterBrokerRecord['features'][number];
+/** What a broker's config file says about a setting that guards data or access (config/remembered-keys.ts). */
+export type FileSetting = NonNullable<RegisterBrokerRecord['fileSettings']>[number];
 export type UnregisterBrokerRecord = RecordOf<'unregisterBroker'>;
 export type TopicRecord = RecordOf<'topic'>;
 export type PartitionRecord = RecordOf<'partition'>;

@@ -135,6 +135,7 @@ function registrationOf(brokerId: NodeId, { clusterId, brokerEpoch }: RestoreLay
     brokerEpoch,
     endPoints: [],
     features: supportedFeatures,
+    fileSettings: null,
     rack: null,
     ...unknownMachine,
     fenced: true,

@@ -35,6 +35,7 @@ export function registrationBody(brokerId: number, fields: Partial<BrokerRegistr
     previousBrokerEpoch: -1,
     wholeSinceIncarnationIds: [],
     fallbackHosts: [],
+    fileSettings: null,
     ...fields,
   };
 }

@@ -30,6 +30,7 @@ const everyType: readonly MetadataRecord[] = [
     cordonedLogDirs: [],
     machine: 'kafka-1',
     instance: 2,
+    fileSettings: [{ name: 'log.retention.ms', value: '-1' }],
   },
   { type: 'unregisterBroker', brokerId: 1, brokerEpoch: 5 },
   { type: 'topic', name: 'foo', topicId: testUuid('T', 1) },

@@ -35,6 +35,8 @@ const empty: DescribeHealthResponse = {
   damage: [],
   droppedLogLines: 0,
   lastLogDropMs: 0,
+  requiredSettings: [],
+  configMismatches: [],
   ignoredConfigs: [],
   openDirectories: [],
 };

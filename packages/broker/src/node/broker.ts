@@ -7,7 +7,7 @@
  */
 import { setRepeating, Slices } from '@jackdaw/base';
 import { installNodeRsCrc32c, missingDependencies } from '@jackdaw/codecs';
-import { someNames } from '@jackdaw/metadata';
+import { anonymousClientsKey, loginsSetting, requiredSettingsOf, someNames } from '@jackdaw/metadata';
 import { apis, encodeBody, ErrorCode } from '@jackdaw/protocol';
 import { maxHandoverMs } from '@jackdaw/replication';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
@@ -405,13 +405,17 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
       isReady: reportReadiness,
       isStarted: () => health.started(),
       isSettled,
-      nameAccess: nameAccess(
-        config,
-        () => !config.roles.broker && [...core.metadata.image.brokers.values()].some(requiresClientLogin),
-      ),
+      nameAccess: nameAccess(config, () => clusterRequiresLogin(parts)),
       applications: consoleCore.application === null ? [] : [consoleCore.application],
     },
   };
+}
+
+/** A broker whose config has lost the logins runs until a controller refuses it, and must show no names meanwhile. */
+function clusterRequiresLogin({ core, environment: { config } }: NodeParts): boolean {
+  const { image } = core.metadata;
+  if (!config.roles.broker) return [...image.brokers.values()].some(requiresClientLogin);
+  return requiredSettingsOf(image).includes(loginsSetting) && !config.view.boolean(anonymousClientsKey);
 }
 
 function needForClients({ core, services, environment }: NodeParts): NeedForClients {

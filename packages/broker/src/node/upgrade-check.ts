@@ -6,13 +6,16 @@
  */
 import { errorMessageOf, type NodeId } from '@jackdaw/base';
 import { readMetaProperties } from '@jackdaw/log';
-import { internalTopics, jackdawVersionFeature, MetadataImage, minJackdawLevel } from '@jackdaw/metadata';
+import { droppedSettings, internalTopics, jackdawVersionFeature, MetadataImage, minJackdawLevel } from '@jackdaw/metadata';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
 import { callController, type ControllerTarget } from '../core/quorum/call-controller.ts';
+import { DroppedSettingsError } from '../core/quorum/dropped-settings.ts';
+import { fileSettingsOf } from '../core/quorum/file-settings.ts';
 import { GenerationFence } from '../core/quorum/generation-fence.ts';
 import { withStoredIdentity } from '../core/quorum/join-cluster.ts';
 import { knownAddresses, olderNodesAmong, pingCluster, type OlderNode } from '../core/quorum/older-nodes.ts';
+import { pingNode } from '../core/quorum/ping-node.ts';
 import { lacksBrokerLogin, OpenControllerListenerError } from '../core/security/broker-login.ts';
 import { BrokerSecurity } from '../core/security/broker-security.ts';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
@@ -22,12 +25,14 @@ import type { Platform } from '../runtime/platform/platform.ts';
 import { systemPlatform } from '../runtime/platform/system-platform.ts';
 import type { RpcNetwork } from '../runtime/rpc/rpc-network.ts';
 import { BrokerLog } from '../web/observability/broker-log.ts';
+import { reportIn } from './health/peer-source.ts';
 
 export type UpgradeCheck =
   | { readonly kind: 'canJoin' }
   | { readonly kind: 'needsRaise' }
   | { readonly kind: 'needsFullStop'; readonly node: OlderNode }
   | { readonly kind: 'needsBrokerLogin'; readonly error: OpenControllerListenerError }
+  | { readonly kind: 'dropsSettings'; readonly error: DroppedSettingsError }
   | { readonly kind: 'unknown'; readonly reason: string };
 
 const timeoutMs = 5_000;
@@ -67,6 +72,10 @@ async function askCluster(
     const others = (await membersOf(target)).filter((id) => id !== config.nodeId);
     if (others.length > 0) return { kind: 'needsBrokerLogin', error: new OpenControllerListenerError(config, others) };
   }
+  const required = config.roles.broker ? await findRequiredSettings(rpc, [...responses.keys()], clusterId) : [];
+  if (required === null) return { kind: 'unknown', reason: 'the nodes of this cluster have stopped responding' };
+  const dropped = droppedSettings(required, fileSettingsOf(config));
+  if (dropped.length > 0) return { kind: 'dropsSettings', error: new DroppedSettingsError(dropped) };
   const older = olderNodesAmong(responses);
   if (older.length === 0) return { kind: 'canJoin' };
   const incompatible = older.find(({ supportsMinLevel }) => !supportsMinLevel);
@@ -79,6 +88,17 @@ async function askCluster(
   if (errorCode === ErrorCode.NONE) return { kind: 'canJoin' };
   if (errorMessage?.includes("Can't downgrade to a newer version") === true) return { kind: 'needsRaise' };
   return { kind: 'unknown', reason: errorMessage ?? errorName(errorCode) };
+}
+
+/** Trusts the node with the newest metadata. Returns null if none responds. */
+async function findRequiredSettings(rpc: RpcNetwork, addresses: readonly string[], clusterId: string): Promise<string[] | null> {
+  const results = await Promise.all(
+    addresses.map((one) => pingNode(rpc, one, { clusterId, timeoutMs, wantsHealthReport: true })),
+  );
+  const responses = results.filter((result) => typeof result === 'object');
+  if (responses.length === 0) return null;
+  const [newest] = responses.flatMap((response) => reportIn(response) ?? []).sort((a, b) => b.appliedIndex - a.appliedIndex);
+  return newest?.requiredSettings ?? [];
 }
 
 /** Returns the ids of the voters, and of the running brokers that follow them. */

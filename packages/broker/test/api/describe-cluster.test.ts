@@ -22,6 +22,7 @@ async function describeFor({ wantsMachines, isAuthorized }: { wantsMachines: boo
     inControlledShutdown: false,
     logDirs: [],
     cordonedLogDirs: null,
+    fileSettings: null,
     machine: 'node-7',
     instance: 2,
   });

@@ -27,6 +27,7 @@ async function partitionFor(version: number) {
     inControlledShutdown: false,
     logDirs: [],
     cordonedLogDirs: null,
+    fileSettings: null,
     machine: null,
     instance: 1,
   });

@@ -85,6 +85,9 @@ async function isolatedConfig(directory: string, nodeId: number, password: strin
     'listener.security.protocol.map=REHEARSAL:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
     'listener.name.rehearsal.sasl.enabled.mechanisms=PLAIN',
     `listener.name.rehearsal.plain.sasl.jaas.config=${loginModule} required user_${username}="${password}";`,
+    // The backed-up cluster may remember these. No ACL names the rehearsal's user, and the broker has no store.
+    'authorizer.class.name=',
+    'jackdaw.backup.enable=false',
     'admin.port=-1',
   ];
   const loaded = (await fromBroker('loadConfig'))({ env: {}, sets, flags: new Map([['log.dirs', directory]]) });

@@ -43,8 +43,8 @@ export function warnOfExpiry(out: Output, topics: ReadonlySet<string>): void {
 export function warnOfDefaults(out: Output, topicsByDefault: ReadonlyMap<string, ReadonlySet<string>>): void {
   for (const [setting, topics] of topicsByDefault) {
     out.warn(
-      `with this node's defaults, ${setting} will delete restored records of ${listOf(topics)}. A backup has no config files: ` +
-        'to keep what the source kept, copy its log.retention.* and log.cleanup.policy to every node before you start it',
+      `with this node's defaults, ${setting} will delete restored records of ${listOf(topics)}. ` +
+        'To keep what the source kept, copy its log.retention.* and log.cleanup.policy to every node before you start it',
     );
   }
 }

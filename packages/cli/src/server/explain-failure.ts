@@ -12,7 +12,14 @@ export const conflictCodes: ReadonlySet<string> = new Set([idTaken, earlierRelea
 
 /** Converts disk failures and node id conflicts into a CommandError, so that they are not reported as bugs. */
 export function explainFatal(error: unknown, config: BrokerConfig): unknown {
-  const explained = ['StorageError', 'SupersededError', 'NotRestoredError', 'OlderNodesError', 'ForeignQuorumError'];
+  const explained = [
+    'StorageError',
+    'SupersededError',
+    'NotRestoredError',
+    'OlderNodesError',
+    'DroppedSettingsError',
+    'ForeignQuorumError',
+  ];
   if (error instanceof Error && explained.includes(error.name)) return explainStart(error, config);
   if (error instanceof Error && error.name === 'NodeIdTakenError') {
     return new CommandError(idTaken, error.message, { hint: 'remedy' in error ? String(error.remedy) : '', cause: error });
@@ -59,7 +66,7 @@ export function explainStart(error: unknown, config: BrokerConfig): unknown {
     return new CommandError('NOT_RESTORED', error.message, { hint: String(error.remedy), cause: error });
   if (error.name === 'OlderNodesError' && 'remedy' in error)
     return new CommandError(earlierRelease, error.message, { hint: String(error.remedy), cause: error });
-  if (error.name === 'OpenControllerListenerError' && 'remedy' in error)
+  if (['OpenControllerListenerError', 'DroppedSettingsError'].includes(error.name) && 'remedy' in error)
     return new CommandError('CONFIG', error.message, { exitCode: exitCodes.usage, hint: String(error.remedy), cause: error });
   if (error.name === 'BackupError' && 'code' in error && 'remedy' in error)
     return new CommandError(String(error.code), error.message, { hint: String(error.remedy), cause: error });

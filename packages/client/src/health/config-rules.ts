@@ -1,5 +1,5 @@
-/** Warns about stored configs that the brokers ignore, and gives the command that removes each. */
-import type { HealthFinding } from './finding.ts';
+/** Warns about stored configs that the brokers ignore, and about config files that disagree. */
+import { brokersNamed, type HealthFinding } from './finding.ts';
 import type { NodeReport } from './survey.ts';
 
 /** Every broker reports the same configs, so each gets one finding for the whole cluster. */
@@ -22,6 +22,33 @@ function findingOf({ resourceType, resourceName, name, reason }: NodeReport['ign
     problem: `the config ${name} of ${owner} is ignored (${reason})`,
     remedy: `${lookup}remove it with \`jackdaw ${resourceType} config unset ${argument} ${shellArgument(name)}\``,
   };
+}
+
+/** Files differ during every rolling restart that changes them, so this is only a warning. */
+export function configMismatchFindings(reports: readonly NodeReport[]): HealthFinding[] {
+  const [newest] = reports.toSorted((a, b) => b.appliedIndex - a.appliedIndex);
+  return (newest?.configMismatches ?? []).map(({ name, clusterValue, isRemembered, groups }) => {
+    const firstSet = groups.findIndex(({ value }) => value !== null);
+    const parts = groups.map(({ value, brokerIds }, index) => {
+      const hidden = index === firstSet ? 'set' : 'set differently';
+      return `${value === null ? 'not set' : isRemembered ? shown(value) : hidden} on ${brokersNamed(brokerIds)}`;
+    });
+    const inForce = clusterValue === null ? '' : `the cluster keeps ${name}=${shown(clusterValue)}, but `;
+    return {
+      kind: 'config_mismatch',
+      impact: 'warning',
+      nodeId: null,
+      problem: `${inForce}in the config files, ${inForce === '' ? name : 'it'} is ${parts.join(', and ')}`,
+      remedy:
+        clusterValue === null
+          ? 'give every broker the same setting, and restart those that you change'
+          : "put the value that you want into every broker's file, and restart those that you change",
+    };
+  });
+}
+
+function shown(value: string): string {
+  return value === '' ? '""' : value;
 }
 
 /** Quotes a name for a suggested shell command. Unlike a topic name, a group id may contain any character. */

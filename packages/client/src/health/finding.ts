@@ -26,6 +26,7 @@ export type FindingKind =
   | 'damaged_data'
   | 'dropped_logs'
   | 'ignored_config'
+  | 'config_mismatch'
   | 'compaction_behind'
   | 'wrong_clock'
   | 'wrong_address'

@@ -2,7 +2,7 @@
 import type { SickBroker } from '../admin/sick-brokers.ts';
 import { addressFindings } from './address-rules.ts';
 import { clockFindings } from './clock-rules.ts';
-import { ignoredConfigFindings } from './config-rules.ts';
+import { configMismatchFindings, ignoredConfigFindings } from './config-rules.ts';
 import { cpuLimitRemedy, hasSlowDisk, isThrottled, throttlingText } from './cpu-rules.ts';
 import { damageFindings } from './damage-rules.ts';
 import { brokersNamed, failedDiskRemedy, partitionsHave, type HealthFinding, type HealthImpact } from './finding.ts';
@@ -39,6 +39,7 @@ export function assessHealth(facts: HealthFacts): HealthFinding[] {
     ...damageFindings(reports),
     ...droppedLogFindings(reports),
     ...ignoredConfigFindings(reports),
+    ...configMismatchFindings(reports),
   ];
   return findings.sort((a, b) => impacts.indexOf(a.impact) - impacts.indexOf(b.impact));
 }

@@ -16,7 +16,9 @@ export function Backup() {
         <h1>Backup</h1>
       </header>
       {error !== null && <Problem text={error} />}
-      {data?.isEnabled === false && <Empty>Backup is off. Set jackdaw.backup.enable=true on every broker to enable it.</Empty>}
+      {data?.isEnabled === false && data.problems.length === 0 && (
+        <Empty>Backup is off. Set jackdaw.backup.enable=true on every broker to enable it.</Empty>
+      )}
       {data?.isEnabled === true && <BackupFigures backup={data} />}
       {data?.problems.map((problem) => (
         <Problem key={problem} text={visibleLine(problem)} />

@@ -47,6 +47,11 @@ schema.registry.max.bytes long -1 >=-1 cluster low
   -1 means 1/16 of the broker's memory.
 `;
 
+const logins = `
+jackdaw.anonymous.clients.allowed boolean false - ro medium
+  Lets a broker that requires no login join a cluster whose brokers have all required one. It changes no listener.
+`;
+
 const audit = `
 jackdaw.audit.log.enable boolean true - ro low
   Whether audit events are logged, at every log.level except silent.
@@ -69,5 +74,5 @@ quota.window.size.seconds int 1 >=1 ro low
 
 export const accessBrokerKeys = [
   ...readKeyTable([access, custom, quotas], { status: 'honoured' }),
-  ...readKeyTable([authorizer, featureKeys, audit], { status: 'honoured', isDynamicOnly: true }),
+  ...readKeyTable([authorizer, featureKeys, logins, audit], { status: 'honoured', isDynamicOnly: true }),
 ];

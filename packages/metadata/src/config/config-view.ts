@@ -21,6 +21,7 @@ import { brokerKeyNamed } from './listener-keys.ts';
 import type { ConfigKey, ConfigValue } from './config-key.ts';
 import { parseConfigValue, splitList } from './parse-value.ts';
 import { perAddressKeys } from './per-address-limits.ts';
+import { isStoredStaticConfig, withRememberedValues } from './remembered-keys.ts';
 import { staticMinIsrConfig, withStoredMinIsr } from './static-min-isr.ts';
 import { validateBrokerConfigChange, type BrokerConfigChange } from './validate-broker.ts';
 
@@ -32,7 +33,7 @@ export interface ConfigLayers {
   readonly dynamicBroker: ConfigMap;
   /** The cluster-wide defaults (the BROKER resource with an empty name). */
   readonly dynamicDefault: ConfigMap;
-  /** Flags, environment variables and the config file, merged at startup. `min.insync.replicas` is the controller's. */
+  /** Flags, environment variables and the config file, merged at startup, with the cluster's stored values in their place. */
   readonly staticBroker: ConfigMap;
 }
 
@@ -81,6 +82,11 @@ export class ConfigView {
     return this.#layers;
   }
 
+  /** The static configs as this node has loaded them, without the cluster's stored values. */
+  get ownStaticConfig(): ConfigMap {
+    return this.#ownStaticConfig;
+  }
+
   /** The stored configs that `replaceDynamic` has left out of the layers. */
   get ignored(): readonly IgnoredConfig[] {
     return this.#ignored;
@@ -90,7 +96,8 @@ export class ConfigView {
   replaceDynamic(stored: { readonly dynamicBroker: ConfigMap; readonly dynamicDefault: ConfigMap }): string[] {
     const warnings: string[] = [];
     const applied = { broker: new Map<string, string>(), cluster: new Map<string, string>() };
-    const staticBroker = withStoredMinIsr(this.#ownStaticConfig, stored.dynamicDefault.get(staticMinIsrConfig));
+    const remembered = withRememberedValues(this.#ownStaticConfig, stored.dynamicDefault);
+    const staticBroker = withStoredMinIsr(remembered, stored.dynamicDefault.get(staticMinIsrConfig));
     this.#layers = { dynamicBroker: applied.broker, dynamicDefault: applied.cluster, staticBroker };
     this.#ignored = [];
     this.#parsed.clear();
@@ -104,7 +111,7 @@ export class ConfigView {
     };
     for (const scope of scopes) {
       for (const [name, value] of scope === 'broker' ? stored.dynamicBroker : stored.dynamicDefault) {
-        if (name === staticMinIsrConfig) continue;
+        if (isStoredStaticConfig(name)) continue;
         // Resolve references only in sensitive configs, so that a client can never read the resolved value back.
         const resolved = (brokerKeyNamed(name)?.sensitive === true ? this.references.inDynamic : asWritten)(value);
         if (!resolved.ok) {

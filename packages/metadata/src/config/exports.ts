@@ -84,6 +84,17 @@ export { inheritances, validateInheritedValue } from './inherited-values.ts';
 export { perAddressKeys, perAddressLimits } from './per-address-limits.ts';
 export { resetDurationMs } from './share-reset.ts';
 export { minIsrSettingOf } from './min-isr.ts';
+export {
+  anonymousClientsKey,
+  authorizerKey,
+  backupEnableKey,
+  isStoredStaticConfig,
+  loginsSetting,
+  rememberedKeys,
+  requirementStates,
+  storedNameOf,
+  writtenValueOf,
+} from './remembered-keys.ts';
 export { staticMinIsrConfig } from './static-min-isr.ts';
 export { protectedKey } from './protection-keys.ts';
 export { brokerRetentionKeys, retentionOf, topicRetentionKeys, withChanges, type Retention } from './retention.ts';

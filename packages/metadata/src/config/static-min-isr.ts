@@ -1,12 +1,13 @@
 /** The stored copy of the active controller's static `min.insync.replicas`, which replaces that of every node's config file. */
 
 import { minIsrKey } from '@jackdaw/protocol';
+import { storedNameOf } from './remembered-keys.ts';
 
 /**
  * The cluster-wide config that holds the copy from `jackdaw.version` 8. Clients can neither see nor change it. Its value is a
  * number or one of `staticMinIsrStates`.
  */
-export const staticMinIsrConfig = 'jackdaw.static.min.insync.replicas';
+export const staticMinIsrConfig = storedNameOf(minIsrKey);
 
 export const staticMinIsrStates = {
   /** The controller's config file does not set `min.insync.replicas`. */

@@ -35,6 +35,7 @@ import type {
   OperationResult,
 } from './operation.ts';
 import { balanceLeaders, electMissingLeaders, electUncleanLeaders, fenceStaleBrokers, maxElectionsPerRound } from './periodic.ts';
+import { rememberedSettingRecords } from './remember-settings.ts';
 import { SickBrokers } from './sick-brokers.ts';
 import { judgeBrokers, relieveSidelinedBrokers } from './sideline-changes.ts';
 import { minIsrRecords } from './store-min-isr.ts';
@@ -72,8 +73,8 @@ export interface ControllerMoment {
 export const defaultMaxEntryBytes = 4 * 1024 * 1024;
 /** How often leaderless partitions are checked for a possible unclean election. */
 export const uncleanElectionIntervalMs = 5_000;
-/** How often a change of `min.insync.replicas` that would stop writes is retried. */
-const minIsrIntervalMs = 1_000;
+/** How often the values that are derived from config files are checked, because a change may have had to wait. */
+const storedConfigIntervalMs = 1_000;
 /**
  * The maximum number of records per Raft entry for non-atomic changes, because a node serves clients only between entries. It
  * must fit a full batch of partition changes plus a registration, since a broker's epoch is the index of the entry that
@@ -109,7 +110,7 @@ export class ActiveController {
   #nextBalanceMs: number;
   #nextUncleanElectionMs: number;
   #nextTokenCheckMs: number;
-  #nextMinIsrCheckMs = Number.NEGATIVE_INFINITY;
+  #nextStoredConfigCheckMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ActiveControllerOptions) {
     const { nowMs } = options;
@@ -194,6 +195,8 @@ export class ActiveController {
     decision = this.#followedBy(decision, missingQueueMarks(this.#image, decision.records), request);
     if (result.records.some(({ type }) => type === 'featureLevel'))
       decision = this.#followedBy(decision, minIsrRecords(this.#image, this.#options), request);
+    if (result.records.some(({ type }) => type === 'registerBroker' || type === 'unregisterBroker'))
+      decision = this.#followedBy(decision, rememberedSettingRecords(this.#image), request);
     const affectsAll = this.#crashElections.takeBrokerChange() || result.events.some(({ type }) => type === 'broker-unfenced');
     this.#needsElections ||= affectsAll;
     const canElect = this.#crashElections.pollDue(request.nowMs) || affectsAll;
@@ -244,9 +247,10 @@ export class ActiveController {
     decide((at) => judgeBrokers(this.#image, at));
     if (!this.#hasMarkedQueues) decide(() => ({ records: missingQueueMarks(this.#image, null), response: null, events: [] }));
     this.#hasMarkedQueues = true;
-    if (moment.nowMs >= this.#nextMinIsrCheckMs) {
-      this.#nextMinIsrCheckMs = moment.nowMs + minIsrIntervalMs;
+    if (moment.nowMs >= this.#nextStoredConfigCheckMs) {
+      this.#nextStoredConfigCheckMs = moment.nowMs + storedConfigIntervalMs;
       decide((at) => ({ records: minIsrRecords(this.#image, at), response: null, events: [] }));
+      decide(() => ({ records: rememberedSettingRecords(this.#image), response: null, events: [] }));
     }
     const isPart = this.#continueIncrementalWork(moment, decide) || this.#runPeriodicTask(moment.nowMs, decide);
     return {

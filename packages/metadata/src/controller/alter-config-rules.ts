@@ -16,6 +16,7 @@ import { mirrorConfigKeys, mirrorDestinationKeys, transmittedMirrorSecrets } fro
 import { maxConfigValueLength } from '../config/parse-value.ts';
 import { protectedDefaultKey } from '../config/protection-keys.ts';
 import { isScheduleKey, unworkableScheduleProblem } from '../config/schedule-keys.ts';
+import { isStoredStaticConfig } from '../config/remembered-keys.ts';
 import { staticMinIsrConfig } from '../config/static-min-isr.ts';
 import { topicConfigKeys } from '../config/topic-keys.ts';
 import {
@@ -218,7 +219,7 @@ function checkBrokerResource(
   }
   const scope = resourceName === '' ? 'cluster' : 'broker';
   for (const [name, value] of changes) {
-    if (name === clusterIdConfig || name === tierFolderConfig || name === staticMinIsrConfig)
+    if (name === clusterIdConfig || name === tierFolderConfig || isStoredStaticConfig(name))
       return apiError('INVALID_REQUEST', `Unknown broker config name: ${name}`);
     // Always allow removal, so that values accepted by an older version can be cleaned up.
     const message = value === null ? null : validateBrokerConfigChange({ name, value, scope });

@@ -15,7 +15,7 @@ import type {
 import { protectedDefaultKey, protectedKey } from '../config/protection-keys.ts';
 import { isQueueMark } from '../config/queue-keys.ts';
 import { withChanges } from '../config/retention.ts';
-import { staticMinIsrConfig } from '../config/static-min-isr.ts';
+import { isStoredStaticConfig } from '../config/remembered-keys.ts';
 import { isTrue } from '../config/validate-tier.ts';
 import { supportsAnyNegativeRetention } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
@@ -139,7 +139,7 @@ export function replacingChanges(image: MetadataImage, resource: ReplacedResourc
   const changes = new Map<string, string | null>();
   for (const { name, value } of resource.configs) changes.set(name, storedValue(image, resource.resourceType, name, value));
   for (const [name, value] of describedOverrides(image, resource.resourceType, resource.resourceName)) {
-    if (name === staticMinIsrConfig) continue;
+    if (isStoredStaticConfig(name)) continue;
     const isProtecting = (name === protectedKey || name === protectedDefaultKey) && isTrue(value);
     if (!changes.has(name) && !isProtecting && !isQueueMark(name)) changes.set(name, null);
   }

@@ -9,7 +9,8 @@
 
 import { sometimes } from '@jackdaw/base';
 import type { BrokerRegistrationRequest, BrokerRegistrationResponseDraft } from '@jackdaw/protocol';
-import { metadataVersionFeature } from '../features.ts';
+import { metadataVersionFeature, supportsRememberedSettings } from '../features.ts';
+import { droppedSettings, requiredSettingsOf } from '../file-settings.ts';
 import type { MetadataImage } from '../image.ts';
 import type { BrokerRegistration } from '../image-parts.ts';
 import { isReservedDirectory } from '../partition-registration.ts';
@@ -27,6 +28,8 @@ type Response = BrokerRegistrationResponseDraft;
 /** The first API version that carries the broker's epoch from before a clean shutdown. */
 const firstVersionWithPreviousEpoch = 3;
 
+const droppedSettingsError = apiError('INVALID_REGISTRATION', "The broker's config lacks a setting that the cluster requires");
+
 export function brokerRegistration(
   image: MetadataImage,
   request: BrokerRegistrationRequest,
@@ -35,6 +38,8 @@ export function brokerRegistration(
   const decision = new Decision(image, context);
   const existing = image.brokers.get(request.brokerId) ?? null;
   const error = checkRegistration(image, request, context);
+  if (error === droppedSettingsError)
+    return decision.result({ ...failedBrokerRegistration(error), droppedSettings: droppedBy(image, request) });
   if (error !== null) return decision.result(failedBrokerRegistration(error));
   const isAmendment = existing !== null && existing.incarnationId === request.incarnationId;
   const brokerEpoch = isAmendment ? existing.brokerEpoch : context.nextIndex;
@@ -56,6 +61,7 @@ export function brokerRegistration(
     brokerEpoch,
     endPoints: request.listeners,
     features: request.features,
+    fileSettings: supportsRememberedSettings(image) ? request.fileSettings : null,
     rack: request.rack,
     machine: request.machine,
     instance: request.instance,
@@ -91,7 +97,20 @@ function checkRegistration(
   context: ControllerContext,
 ): ApiError | null {
   const existing = image.brokers.get(request.brokerId) ?? null;
-  return checkIdentity(image, request, context, existing) ?? checkDirectories(image, request) ?? checkFeatures(image, request);
+  return (
+    checkIdentity(image, request, context, existing) ??
+    checkDirectories(image, request) ??
+    checkFeatures(image, request) ??
+    checkRequiredSettings(image, request)
+  );
+}
+
+function checkRequiredSettings(image: MetadataImage, request: BrokerRegistrationRequest): ApiError | null {
+  return droppedBy(image, request).length === 0 ? null : droppedSettingsError;
+}
+
+function droppedBy(image: MetadataImage, { fileSettings }: BrokerRegistrationRequest): string[] {
+  return droppedSettings(requiredSettingsOf(image), fileSettings ?? []);
 }
 
 /** Adds a new broker to the balancer's fill list if the cluster already has topics. */

@@ -8,6 +8,7 @@
 import { auditTopic, defaultDeadLetterTopic, queueRoleKey } from '@jackdaw/protocol';
 import { ConfigView, type ConfigMap } from '../config/config-view.ts';
 import { protectedDefaultKey, protectedKey } from '../config/protection-keys.ts';
+import { withRememberedValues } from '../config/remembered-keys.ts';
 import { restoreIncompleteKey } from '../config/restore-keys.ts';
 import { brokerRetentionKeys, retentionOf, topicRetentionKeys, withChanges, type Retention } from '../config/retention.ts';
 import { isTrue } from '../config/validate-tier.ts';
@@ -62,7 +63,7 @@ export class TopicProtection {
 
   constructor(image: MetadataImage, staticConfig: ConfigMap) {
     this.#image = image;
-    this.#staticConfig = staticConfig;
+    this.#staticConfig = withRememberedValues(staticConfig, image.overridesOf(brokerType, ''));
   }
 
   checkDeletion(topic: string): ApiError | null {

@@ -51,6 +51,8 @@ export const brokerRegistrationRequest = message(
     instance: tagged(ownTag + 2, since(4, int32, 1)),
     /** Hosts to try if the broker's controller listener is not reached at its own. */
     fallbackHosts: tagged(ownTag + 3, since(4, array(string))),
+    /** What the broker's config file says about the settings that guard data or access. */
+    fileSettings: tagged(ownTag + 4, since(4, nullable(array({ name: string, value: string })), null)),
   },
 );
 export type BrokerRegistrationRequest = Body<typeof brokerRegistrationRequest>;
@@ -62,6 +64,8 @@ export const brokerRegistrationResponse = message(
     throttleTimeMs: int32,
     errorCode: int16,
     brokerEpoch: withDefault(int64, -1),
+    /** The settings that the cluster requires, and that the refused broker's config file neither has nor turns off. */
+    droppedSettings: tagged(ownTag, since(4, array(string))),
   },
 );
 export type BrokerRegistrationResponse = Body<typeof brokerRegistrationResponse>;

@@ -54,6 +54,8 @@ export const registerBrokerRecord = message(
     /** The broker's machine and its number there. */
     machine: tagged(ownTag, since(4, nullable(string), null)),
     instance: tagged(ownTag + 1, since(4, int32, 1)),
+    /** What the broker's config file says about the settings that guard data or access. Null below `jackdaw.version` 8. */
+    fileSettings: tagged(ownTag + 2, since(4, nullable(array({ name: string, value: string })), null)),
   },
 );
 export type RegisterBrokerRecord = Body<typeof registerBrokerRecord>;

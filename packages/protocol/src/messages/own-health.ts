@@ -96,6 +96,20 @@ export const describeHealthResponse = message(
     lastLogDropMs: tagged(7, int64),
     /** The data, metadata and store directories that other users of the broker's machine can enter. */
     openDirectories: tagged(12, array(string)),
+    /** The settings without which the cluster refuses a broker, unless its config file turns them off. */
+    requiredSettings: tagged(20, array(string)),
+    /** The settings that guard data or access, and differ between the brokers' config files or from the cluster's value. */
+    configMismatches: tagged(
+      21,
+      array({
+        name: string,
+        /** Null if each broker goes by its own file. */
+        clusterValue: nullable(string),
+        isRemembered: boolean,
+        /** A value is null if the files do not set it. Unless the setting is remembered, it is otherwise empty. */
+        groups: array({ value: nullable(string), brokerIds: array(int32) }),
+      }),
+    ),
     /** Some of the stored configs that brokers ignore, because their values are invalid. */
     ignoredConfigs: tagged(
       8,

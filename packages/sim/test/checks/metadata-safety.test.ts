@@ -14,7 +14,7 @@ const topicId = 'AAAAAAAAAAAAAAAAAAAAbA';
 function broker(brokerId: number, brokerEpoch = brokerId): MetadataRecord {
   const rest = { incarnationId: topicId, endPoints: [], features: [], rack: null, machine: null, instance: 1, fenced: false };
   const flags = { inControlledShutdown: false, logDirs: [], cordonedLogDirs: null, isMigratingZkBroker: false };
-  return { type: 'registerBroker', brokerId, brokerEpoch, ...rest, ...flags };
+  return { type: 'registerBroker', brokerId, brokerEpoch, fileSettings: null, ...rest, ...flags };
 }
 
 function partition(overrides: { leader?: number; partitionEpoch?: number } = {}): MetadataRecord {

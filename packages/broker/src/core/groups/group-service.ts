@@ -219,8 +219,13 @@ export function groupConfigOf(view: ConfigView): GroupConfig {
     initialRebalanceDelayMs: view.number('group.initial.rebalance.delay.ms'),
     maxSize: view.number('group.max.size'),
     offsetMetadataMaxBytes: view.number('offset.metadata.max.bytes'),
-    offsetsRetentionMs: view.number('offsets.retention.minutes') * 60_000,
-    keepsOffsets: !view.isSet('offsets.retention.minutes'),
+    // The cluster's retention replaces that of the config file, and can change while the broker runs.
+    get offsetsRetentionMs() {
+      return view.number('offsets.retention.minutes') * 60_000;
+    },
+    get keepsOffsets() {
+      return !view.isSet('offsets.retention.minutes');
+    },
     offsetsRetentionCheckIntervalMs: view.number('offsets.retention.check.interval.ms'),
     commitTimeoutMs: view.number('offsets.commit.timeout.ms'),
   };

@@ -11,7 +11,7 @@
  */
 import { buggify, sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
-import { isBelowMinLevel, type HealthReport } from '@jackdaw/metadata';
+import { isBelowMinLevel, supportsRememberedSettings, type HealthReport } from '@jackdaw/metadata';
 import {
   ErrorCode,
   errorName,
@@ -23,6 +23,7 @@ import {
 } from '@jackdaw/protocol';
 import type { ControllerClient } from './controller-client.ts';
 import { controllerApis } from './controller-apis.ts';
+import { DroppedSettingsError } from './dropped-settings.ts';
 import type { MetadataState } from './metadata-state.ts';
 import { NodeIdTakenError } from './node-id-guard.ts';
 
@@ -83,7 +84,7 @@ export interface BrokerLifecycleOptions {
   /** Called when the controller reports that another process has this broker's id. */
   readonly onDuplicate: () => void;
   readonly onFailure: (what: string, error: unknown) => void;
-  /** Called when the cluster permanently rejects this broker, for a duplicate id or a wrong cluster id. The broker must stop. */
+  /** Called when the cluster permanently rejects this broker, for its id, its cluster id or its config. The broker must stop. */
   readonly onRejected: (error: Error) => void;
 }
 
@@ -110,6 +111,7 @@ export class BrokerLifecycle {
   #brokerEpoch = -1;
   #timer: Timer | null = null;
   #isHeartbeatInFlight = false;
+  #isAmending = false;
   /** The controller has asked for the sizes of partitions. */
   #wantsSizes = false;
   #requestedPositions: readonly PartitionId[] = [];
@@ -316,6 +318,7 @@ export class BrokerLifecycle {
       );
       if (this.#isStopped()) return;
       if (response.errorCode === ErrorCode.NONE) this.#onRegistered(response.brokerEpoch);
+      else if (response.droppedSettings.length > 0) this.#onRefused(new DroppedSettingsError(response.droppedSettings));
       else this.#onRegistrationRejected(toErrorCode(response.errorCode));
     } catch (error) {
       if (this.#isStopped()) return;
@@ -344,11 +347,7 @@ export class BrokerLifecycle {
     const isRetriable = isDuplicate
       ? this.#hasServed || this.#options.clock.monotonicMs() < this.#duplicateUntilMs
       : errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID;
-    if (!isRetriable) {
-      this.stop();
-      this.#options.onRejected(error);
-      return;
-    }
+    if (!isRetriable) return this.#onRefused(error);
     if (isDuplicate) {
       sometimes('broker: registration waits for the end of a former session');
       this.#duplicateRejections++;
@@ -356,6 +355,32 @@ export class BrokerLifecycle {
     }
     this.#options.onFailure('register', error);
     this.#retryRegistration();
+  }
+
+  #onRefused(error: Error): void {
+    this.stop();
+    this.#options.onRejected(error);
+  }
+
+  /** Repeats a registration from before `jackdaw.version` 8, which lacks the file's settings. The broker keeps its epoch. */
+  async #reportFileSettings(): Promise<void> {
+    const { metadata, nodeId, controller, sessionTimeoutMs } = this.#options;
+    if (this.#isAmending || this.#phase !== 'active' || !supportsRememberedSettings(metadata.image)) return;
+    const own = metadata.image.brokers.get(nodeId);
+    if (own?.brokerEpoch !== this.#brokerEpoch || own.fileSettings !== null) return;
+    this.#isAmending = true;
+    try {
+      const response = await controller.call(
+        controllerApis.brokerRegistration,
+        this.#options.registration(),
+        sessionTimeoutMs / 2,
+      );
+      if (response.errorCode !== ErrorCode.NONE) throw new Error(errorName(response.errorCode));
+    } catch (error) {
+      if (!this.#isStopped()) this.#options.onFailure('report the config file', error);
+    } finally {
+      this.#isAmending = false;
+    }
   }
 
   #retryRegistration(): void {
@@ -460,6 +485,7 @@ export class BrokerLifecycle {
       this.#options.onFenced();
     }
     this.#schedule(this.#nextHeartbeatDelayMs());
+    void this.#reportFileSettings();
   }
 
   #nextHeartbeatDelayMs(): number {

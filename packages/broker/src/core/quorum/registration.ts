@@ -6,6 +6,7 @@ import type { BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
 import { hasTier, type BrokerConfig } from '../../runtime/config/broker-config.ts';
 import type { BoundListener } from '../../runtime/config/bound-listener.ts';
 import { loginCapabilities } from '../security/broker-login.ts';
+import { fileSettingsOf } from './file-settings.ts';
 import type { PreviousRun } from './last-registration.ts';
 
 export interface RegistrationInfo {
@@ -37,6 +38,7 @@ export function registrationOf(config: BrokerConfig, info: RegistrationInfo): Br
       ...(config.backup === null ? [] : [backupCapability]),
       ...loginCapabilities(config),
     ],
+    fileSettings: fileSettingsOf(config),
     rack: config.rack,
     machine: config.machine,
     instance: config.instance,

@@ -38,18 +38,16 @@ const fixedConfigs = {
 /** The asynchronous methods reject with a message for the operator. */
 export class AuditTopic {
   readonly #options: AuditTopicOptions;
-  readonly #retentionMs: string;
 
   constructor(options: AuditTopicOptions) {
     this.#options = options;
-    this.#retentionMs = String(options.config.view.number('jackdaw.audit.retention.ms'));
   }
 
   get exists(): boolean {
     return isAuditTopic(this.#options.image(), auditTopic);
   }
 
-  /** Only the leader applies its retention, so that brokers with different configs do not keep overwriting each other. */
+  /** Only the leader applies its retention, because below `jackdaw.version` 8 the brokers may have different values. */
   get isRetentionStale(): boolean {
     const { image, config } = this.#options;
     if (!this.exists || this.#leaderId !== config.nodeId) return false;
@@ -87,6 +85,10 @@ export class AuditTopic {
     const request = { acks: -1, timeoutMs, topicData: [{ topicId, partitionData: [{ index: 0, records }] }] };
     const { responses } = await peers.call(this.#leaderId, peerApis.produce, { request, timeoutMs: 2 * timeoutMs });
     expectSuccess('its leader', responses[0]?.partitionResponses[0]?.errorCode);
+  }
+
+  get #retentionMs(): string {
+    return String(this.#options.config.view.number('jackdaw.audit.retention.ms'));
   }
 
   get #leaderId(): number {

@@ -5,7 +5,13 @@
  */
 import { errorMessageOf, rethrowIfAssertion, type NodeId, type Timer } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
-import { configResourceTypes, restoreIncompleteKey, type MetadataDelta } from '@jackdaw/metadata';
+import {
+  backupEnableKey,
+  configResourceTypes,
+  rememberedValueOf,
+  restoreIncompleteKey,
+  type MetadataDelta,
+} from '@jackdaw/metadata';
 import {
   cutSteps,
   ErrorCode,
@@ -36,6 +42,9 @@ const lateGraceMs = 5_000;
 /** A broker runs one concurrent upload for every this many bytes of its memory, up to `maxUploads`. */
 const memoryBytesPerUpload = 256 * 1024 * 1024;
 const maxUploads = 4;
+const abandonedProblem =
+  `has stopped, because no running broker has ${backupEnableKey}=true: put its lines back, or set ${backupEnableKey}=false on ` +
+  'every broker to turn it off';
 
 export class BackupService implements BrokerFeature {
   readonly #broker: BackupBroker;
@@ -158,7 +167,7 @@ export class BackupService implements BrokerFeature {
     const intervalMs = reported?.intervalMs ?? view.number('jackdaw.backup.interval.ms');
     const pointAgeMs = point.point < 0 ? -1 : Math.max(0, Math.floor(clock.wallMs()) - point.pointTimeMs);
     const pendingPartitions = this.#leader?.pendingPartitions ?? reported?.pendingPartitions ?? -1;
-    const problems = this.#leader?.problems ?? reported?.problems ?? [];
+    const problems = this.#leader?.problems ?? reported?.problems ?? (this.#isAbandoned ? [abandonedProblem] : []);
     const waitedMs = pointAgeMs < 0 ? clock.monotonicMs() - this.#enabledSinceMs : pointAgeMs;
     const isLate = this.#leaderId !== null && waitedMs > 2 * intervalMs + lateGraceMs && problems.length === 0;
     return {
@@ -192,7 +201,7 @@ export class BackupService implements BrokerFeature {
 
   metrics(): FeatureMetrics {
     const { leaderId, pointAgeMs, pointBytes, problems } = this.status();
-    if (leaderId < 0 && this.#enabled === null) return {};
+    if (leaderId < 0 && this.#enabled === null && problems.length === 0) return {};
     const ifKnown = (name: string, help: string, value: number): Family => ({
       name,
       help,
@@ -216,6 +225,12 @@ export class BackupService implements BrokerFeature {
     this.#leader?.close();
     this.#round?.finish();
     this.#enabled?.access.store.close();
+  }
+
+  /** Whether the cluster has had a backup that nobody has turned off, and no broker is configured to continue it. */
+  get #isAbandoned(): boolean {
+    const image = this.#broker.image();
+    return this.#enabled === null && rememberedValueOf(image, backupEnableKey) === 'true' && backupLeaderOf(image) === null;
   }
 
   #expectRound(roundId: string): LocalRound {

@@ -4,6 +4,7 @@
  */
 import { surveyHealth, type FailureRisk, type HealthSurvey, type NodeReport } from '@jackdaw/client';
 import type { LogManager } from '@jackdaw/log';
+import { findConfigMismatches, requiredSettingsOf } from '@jackdaw/metadata';
 import type { PartitionName } from '../../core/replica/replica-events.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
 import type { UncommittedTails } from '../../core/replica/uncommitted-tails.ts';
@@ -76,6 +77,8 @@ export class HealthMonitor {
       damage: environment.damage.summaries({ mayName, isInSync: (partition) => this.#isInSync(partition) }),
       droppedLogLines: dropped.count,
       lastLogDropMs: dropped.lastMs,
+      requiredSettings: requiredSettingsOf(core.metadata.image),
+      configMismatches: findConfigMismatches(core.metadata.image),
       ignoredConfigs: this.#parts.ignoredConfigs.report({ topic: mayName, group: mayNameGroup }),
     };
   }

@@ -7,7 +7,7 @@ import type { NodeReport } from '@jackdaw/client';
 import {
   configKey,
   configResourceTypes,
-  staticMinIsrConfig,
+  isStoredStaticConfig,
   validateBrokerConfigChange,
   validateGroupConfig,
   validateTopicConfig,
@@ -80,7 +80,7 @@ export class IgnoredConfigs {
 function validate({ resourceType, resourceName }: ConfigResource, name: string, value: string): string | null {
   switch (resourceType) {
     case configResourceTypes.broker:
-      if (name === staticMinIsrConfig) return null;
+      if (isStoredStaticConfig(name)) return null;
       return validateBrokerConfigChange({ name, value, scope: resourceName === '' ? 'cluster' : 'broker' });
     case configResourceTypes.topic:
       return validateTopicConfig(name, value);

@@ -19,7 +19,7 @@ export type NameAccess = (request: Pick<IncomingMessage, 'headers' | 'socket'>) 
 
 const metricsUser = 'metrics';
 
-/** `brokersRequireLogin` is for a controller-only node, whose own config may not show that. */
+/** `brokersRequireLogin` is for a node whose own config may not show that, such as a controller-only node. */
 export function nameAccess(
   config: Pick<BrokerConfig, 'view' | 'listeners'>,
   brokersRequireLogin: () => boolean = () => false,

@@ -98,7 +98,7 @@ class LifecycleFixture {
     timers: this.#scheduler,
     controller: {
       call: (api: unknown) => {
-        if (api === controllerApis.brokerRegistration) return Promise.resolve(this.registration);
+        if (api === controllerApis.brokerRegistration) return Promise.resolve({ ...this.registration, droppedSettings: [] });
         if (this.heartbeat === null) return Promise.reject(new Error('no controller'));
         return Promise.resolve({ ...this.heartbeat, isSidelined: false, wantsLogPositions: [] });
       },

@@ -19,19 +19,20 @@ export const command = defineCommand({
       name: state,
       lines: (paint) => renderFacts([['State', state, state === 'ok' ? 'good' : 'warn'], ...factsOf(status)], paint),
     });
-    if (!status.isEnabled) context.out.note('set jackdaw.backup.enable=true on every broker (docs/operate/backup.md)');
+    if (state === 'disabled') context.out.note('set jackdaw.backup.enable=true on every broker (docs/operate/backup.md)');
     return args['exit-code'] && state !== 'ok' ? exitCodes.failed : exitCodes.done;
   },
 });
 
 function stateOf({ isEnabled, problems, newestPoint }: BackupStatus): string {
-  if (!isEnabled) return 'disabled';
   if (problems.length > 0) return 'failing';
+  if (!isEnabled) return 'disabled';
   return newestPoint === null ? 'starting' : 'ok';
 }
 
 function factsOf(status: BackupStatus): Fact[] {
-  if (!status.isEnabled) return [];
+  const problems = status.problems.map((problem): Fact => ['Problem', problem, 'bad']);
+  if (!status.isEnabled) return problems;
   const { newestPoint: newest, pendingPartitions } = status;
   const point = newest && `${newest.point}, at ${new Date(newest.timeMs).toISOString()} (${formatDuration(newest.ageMs)} ago)`;
   return [
@@ -43,6 +44,6 @@ function factsOf(status: BackupStatus): Fact[] {
     ['Interval', formatDuration(status.intervalMs)],
     ['Window', formatDuration(status.retentionMs)],
     ...((pendingPartitions ?? 0) > 0 ? [['Uploading', `${pendingPartitions} partition(s)`] as const] : []),
-    ...status.problems.map((problem) => ['Problem', problem, 'bad'] as const),
+    ...problems,
   ];
 }

@@ -100,6 +100,8 @@ interface Health {
   readonly nearLimits: readonly BrokerLimit[] | null;
   /** Enabled settings that relax security and are meant only for the duration of a migration. */
   readonly openDoors: readonly PermissiveSetting[];
+  /** The settings without which the cluster refuses a broker, unless its config file turns them off. */
+  readonly requiredSettings: readonly string[];
   /** The features whose level all brokers allow to be raised. Null if a broker is down or did not respond. */
   readonly raisableFeatures: readonly RaisableFeature[] | null;
   /** The metadata quorum's voters. Empty if the user is not authorized to describe the quorum. */
@@ -216,6 +218,7 @@ async function readHealth(anyBroker: Cluster): Promise<Health> {
     backupProblems: await findBackupProblems(cluster),
     nearLimits,
     openDoors: findPermissiveSettings(settings),
+    requiredSettings: [...new Set([...facts.reports.values()].flatMap(({ requiredSettings }) => requiredSettings))],
     raisableFeatures: fencedBrokers.length > 0 || hasSkippedBroker ? null : await findRaisableFeatures(cluster).catch(() => null),
     voters,
     replicasSharingMachine,
@@ -344,6 +347,7 @@ const findingLabels: Readonly<Record<FindingKind, string | null>> = {
   damaged_data: 'Damage',
   dropped_logs: 'Dropped logs',
   ignored_config: 'Ignored config',
+  config_mismatch: 'Config mismatch',
   no_controller: null,
   offline_partitions: null,
   under_min_isr: null,

@@ -62,7 +62,7 @@ export const command: Command = defineCommand({
 });
 
 function expectNoUpgradeStep(upgrade: UpgradeCheck, { listeners }: BrokerConfig): void {
-  if (upgrade.kind === 'needsBrokerLogin')
+  if (upgrade.kind === 'needsBrokerLogin' || upgrade.kind === 'dropsSettings')
     throw new CommandError('CONFIG', upgrade.error.message, { exitCode: exitCodes.usage, hint: upgrade.error.remedy });
   if (upgrade.kind === 'needsRaise') {
     const problem = `the configuration is valid, but the running cluster is below jackdaw.version ${minJackdawLevel}`;

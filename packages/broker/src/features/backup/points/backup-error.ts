@@ -8,6 +8,7 @@ export type BackupErrorCode =
   | 'BACKUP_DAMAGED'
   | 'NEWER_BACKUP'
   | 'RESTORE_LAYOUT'
+  | 'RESTORE_UNPROTECTED'
   | 'DIRECTORY_NOT_EMPTY'
   | 'NO_SPACE'
   | 'RESTORE_INCOMPLETE';

@@ -4,8 +4,19 @@
  */
 import { createHash } from 'node:crypto';
 import { expectDefined, type NodeId } from '@jackdaw/base';
-import { configResourceTypes, isTierEnabled, restoredImage, type MetadataImage } from '@jackdaw/metadata';
+import {
+  authorizerKey,
+  configResourceTypes,
+  droppedSettings,
+  isTierEnabled,
+  rememberedValueOf,
+  requiredSettingsOf,
+  restoredImage,
+  type MetadataImage,
+} from '@jackdaw/metadata';
 import { internalTopics, uuidBytes, uuidOf } from '@jackdaw/protocol';
+import { DroppedSettingsError } from '../../../core/quorum/dropped-settings.ts';
+import { fileSettingsOf } from '../../../core/quorum/file-settings.ts';
 import { hasTier, type BrokerConfig } from '../../../runtime/config/broker-config.ts';
 import { BackupError } from '../points/backup-error.ts';
 import { sizeOfExtents, type PartitionBackup } from '../points/catalog.ts';
@@ -60,6 +71,7 @@ export function planRestore(config: BrokerConfig, point: OpenPoint, options: Res
   const clusterId = uuidOf(hash.digest().subarray(0, uuidBytes));
   expectNodeFits(config, brokerIds, clusterId);
   if (keepsTier) expectTier(config, source);
+  if (config.roles.broker) expectProtection(config, source);
   // This index becomes the brokers' epoch. A broker with an epoch below `firstUsersEnd` may import the users in its config file,
   // so keep the epoch at or above it.
   const metadataIndex = Math.max(1, source.firstUsersEnd ?? 0);
@@ -123,6 +135,15 @@ function expectNodeFits(config: BrokerConfig, brokerIds: readonly NodeId[], clus
         `Otherwise set cluster.id=${clusterId}`,
     );
   }
+}
+
+/** A point from below `jackdaw.version` 8 remembers no settings, so its ACLs are the only sign that it had an authorizer. */
+function expectProtection(config: BrokerConfig, source: MetadataImage): void {
+  const mayEnforceAcls = rememberedValueOf(source, authorizerKey) === undefined && source.access.acls.size > 0;
+  const dropped = droppedSettings(mayEnforceAcls ? [authorizerKey] : requiredSettingsOf(source), fileSettingsOf(config));
+  if (dropped.length === 0) return;
+  const { message, remedy } = new DroppedSettingsError(dropped, 'the backed-up cluster');
+  throw new BackupError('RESTORE_UNPROTECTED', message, remedy);
 }
 
 function expectTier(config: BrokerConfig, source: MetadataImage): void {

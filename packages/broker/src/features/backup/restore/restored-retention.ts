@@ -1,5 +1,14 @@
 /** Finds the topics whose restored records a node will delete as soon as it runs. */
-import { configResourceTypes, ConfigView, retentionOf, type ConfigMap, type Retention } from '@jackdaw/metadata';
+import {
+  configResourceTypes,
+  ConfigView,
+  rememberedKeys,
+  retentionOf,
+  storedNameOf,
+  writtenValueOf,
+  type ConfigMap,
+  type Retention,
+} from '@jackdaw/metadata';
 import { batchLastOffset, batchMaxTimestamp, eachBatch, isInternalTopic } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../../../runtime/config/broker-config.ts';
 import { sizeOfExtents } from '../points/catalog.ts';
@@ -11,8 +20,8 @@ export class RestoredRetention {
   /** The topics whose `retention.ms` has passed since the point, and which therefore lose all their records. */
   readonly expiredTopics = new Set<string>();
   /**
-   * The topics that lose records to an inherited config, by that config's `name=value`. A backup has no config files, so the
-   * source may have had another default. The result is complete after the restore, or after `readOldestRecords`.
+   * The topics that lose records to an inherited config, by that config's `name=value`. The node's file may have
+   * another default than the source had. The result is complete after the restore, or after `readOldestRecords`.
    */
   readonly topicsByDefault = new Map<string, Set<string>>();
   /** The replicas whose oldest timestamp has yet to be compared with their `retention.ms`. */
@@ -23,10 +32,15 @@ export class RestoredRetention {
   constructor({ view, nodeId }: BrokerConfig, point: OpenPoint, { image, replicas }: RestorePlan, nowMs: number) {
     this.#point = point;
     this.#nowMs = nowMs;
-    const restoredView = new ConfigView(view.layers.staticBroker);
+    const restoredView = new ConfigView(view.ownStaticConfig);
+    // The other nodes probably get the same file, and what all files say replaces the remembered value.
+    const dynamicDefault = new Map(image.overridesOf(configResourceTypes.broker, ''));
+    for (const key of rememberedKeys) {
+      if (writtenValueOf(key, view.ownStaticConfig) !== undefined) dynamicDefault.delete(storedNameOf(key.name));
+    }
     restoredView.replaceDynamic({
       dynamicBroker: image.overridesOf(configResourceTypes.broker, String(nodeId)),
-      dynamicDefault: image.overridesOf(configResourceTypes.broker, ''),
+      dynamicDefault,
     });
     for (const replica of replicas) {
       const { topicName, extents } = replica;
