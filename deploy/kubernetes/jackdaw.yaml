@@ -175,7 +175,7 @@ data:
   installed.sh: |
     installed_replicas=3
     installed_voters=3
-    installed_pods=pods-3f512f69caad
+    installed_pods=pods-9a6916ff2983
     installed_separate_nodes=false
     installed_restore_mode=false
     installed_links=none
@@ -251,7 +251,7 @@ spec:
         app.kubernetes.io/instance: jackdaw
         app.kubernetes.io/name: jackdaw
       annotations:
-        checksum/config: 7fc123893fc3d823a98976c90337f255b60a6dd81599daa251630345c6a0f2fa
+        checksum/config: abf3cacfcdbee45d02558960a7d91f725238b55f95d43af9ab9faf9f68ed3102
     spec:
       automountServiceAccountToken: false
       securityContext:

@@ -15,7 +15,8 @@ trap 'rm -rf "$work"' EXIT
 
 command -v helm >/dev/null || { echo 'SKIPPED: the command helm is not here'; exit 77; }
 
-# Hooks are omitted, because only Helm can run them. The pods read their namespace from the environment.
+# Hooks are omitted, because only Helm can run them. The pods read their namespace from the environment. Whoever
+# applies the file has not chosen to give up logins or ACLs, so it lacks the lines that would turn them off.
 plain() {
   cat <<'TEXT'
 # Three brokers without Helm, in any namespace: kubectl apply -n NAMESPACE -f jackdaw.yaml
@@ -25,6 +26,7 @@ TEXT
   helm template jackdaw "$chart" --namespace placeholder --no-hooks --set listeners.client.protocol=PLAINTEXT \
     --set 'extraEnv[0].name=POD_NAMESPACE,extraEnv[0].valueFrom.fieldRef.fieldPath=metadata.namespace' |
     sed '/^# Source: /d; /helm.sh\/chart/d; s/managed-by: Helm/managed-by: kubectl/; /^  namespace: /d; s/ *$//
+      /^ *authorizer.class.name=$/d; /^ *jackdaw.anonymous.clients.allowed=/d
       /domain=/s/placeholder/$POD_NAMESPACE/; s/placeholder/${env:POD_NAMESPACE}/g' | cat -s
 }
 

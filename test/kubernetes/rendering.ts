@@ -106,6 +106,14 @@ const properties: readonly (readonly [values: string, key: string, expected: str
   ['{}', 'min.insync.replicas', undefined],
   ['{}', 'offsets.topic.replication.factor', undefined],
   ['{}', 'transaction.state.log.replication.factor', undefined],
+  ['{}', 'jackdaw.anonymous.clients.allowed', 'true'],
+  ['{}', 'authorizer.class.name', ''],
+  [sasl, 'jackdaw.anonymous.clients.allowed', undefined],
+  [certificates, 'jackdaw.anonymous.clients.allowed', undefined],
+  [certificates, 'authorizer.class.name', undefined],
+  [`${sasl}config: { authorizer.class.name: "" }`, 'authorizer.class.name', ''],
+  ['{}', 'jackdaw.backup.enable', undefined],
+  ['config: { jackdaw.backup.enable: false }', 'jackdaw.backup.enable', 'false'],
   ['config: { min.insync.replicas: 1 }', 'min.insync.replicas', '1'],
   [sasl, 'listener.security.protocol.map', 'CLIENT:SASL_SSL,CONTROLLER:SASL_SSL'],
   [`config: { ${acls}, jackdaw.inter.broker.network.trusted: true }`, 'jackdaw.inter.broker.network.trusted', 'true'],
@@ -179,6 +187,28 @@ for (const [values, key, expected] of properties) {
     assert.equal(lines?.find((line) => line.startsWith(`${key}=`))?.slice(key.length + 1), expected);
   });
 }
+
+test('the check before an upgrade rejects values that silently drop the cluster’s logins or ACLs', async () => {
+  const ssl = 'listeners: { client: { protocol: SSL } }\ntls: { secretName: tls }\n';
+  const installedFile = join(makeDirectory('installed'), 'server.properties');
+  const check = async (values: string, installed = 'CLIENT:SASL_SSL'): Promise<string> => {
+    const pod = podsOf(await render(values)).find(({ metadata }) => JSON.stringify(metadata).includes('before-upgrade'));
+    const script = pod?.spec.containers[0]?.args?.[0] ?? assert.fail('there is no check');
+    const start = script.indexOf('required=$(');
+    const part = start < 0 ? '' : script.slice(start, script.indexOf("leaving=''"));
+    writeFileSync(installedFile, `listener.security.protocol.map=${installed}\nauthorizer.class.name=StandardAuthorizer\n`);
+    const functions = `reject() { echo "$1" && exit; }
+      jackdaw() { echo '{ "requiredSettings": ["logins", "authorizer.class.name"] }'; }`;
+    return (
+      await run('sh', ['-euc', `${functions}\n${part.replaceAll('/etc/jackdaw/server.properties', installedFile)}`])
+    ).trim();
+  };
+  assert.match(await check(ssl), /requires logins/);
+  assert.match(await check(certificates), /enforces ACLs/);
+  assert.match(await check('{}', 'CLIENT:PLAINTEXT'), /enforces ACLs/);
+  const givenUp = `${ssl}config: { authorizer.class.name: "", jackdaw.anonymous.clients.allowed: true }`;
+  for (const values of [sasl, '{}', givenUp]) assert.equal(await check(values), '', values);
+});
 
 test('every pod uses a numeric tag or a digest as it was written', async () => {
   const imagesOf = async (values: string): Promise<Set<unknown>> =>

@@ -47,6 +47,9 @@ export async function secure(trial: Trial): Promise<void> {
   assert.equal(await statusOf(`https://${release.host}:8081/subjects`, authority, null), 401);
 
   await trial.rejected('roll back to PLAINTEXT', /from certificates to none/, () => release.tryRollback(1));
+  await trial.rejected('switch to SSL, which has neither logins nor ACLs', /requires logins/, () =>
+    release.startUpgrade({ listeners: { client: { protocol: 'SSL' } }, users: [] }),
+  );
   const otherAuthority = await release.createTlsSecret('other');
   await trial.rejected('switch to another CA', /different CAs/, () => release.startUpgrade({ tls: { secretName: 'other' } }));
   const bothAuthorities = JSON.stringify({ stringData: { 'ca.crt': authority + otherAuthority } });

@@ -169,6 +169,11 @@ azure.workload.identity/use: "true"
 {{- /* The chart's jobs authenticate as one of these users. */}}
 {{- $_ := set $all "super.users" "User:admin;User:broker" -}}
 {{- end -}}
+{{- /* A cluster gives up logins and ACLs only if the config says so. An omitted value, or SSL, is no such decision. */}}
+{{- if eq (.Values.listeners.client.protocol | default "") "PLAINTEXT" -}}
+{{- $_ := set $all "jackdaw.anonymous.clients.allowed" true -}}
+{{- $_ := set $all "authorizer.class.name" "" -}}
+{{- end -}}
 {{- range $key, $value := include "jackdaw.storeConfig" . | fromJson }}{{ $_ := set $all $key $value }}{{ end -}}
 {{- with .Values.httpProxy }}{{ $_ := set $all "jackdaw.http.proxy" . }}{{ end -}}
 {{- if include "jackdaw.secretProxy" . }}{{ $_ := set $all "jackdaw.http.proxy" "${directory:/run/secrets/jackdaw/http-proxy:url}" }}{{ end -}}

@@ -216,6 +216,30 @@ if ! connect || ! check_level || ! describe; then
   echo 'The cluster is down, or does not accept the login, so its feature level, topics and restarts are not checked.'
   exit 0
 fi
+{{- $config := include "jackdaw.flatten" .Values.config | fromJson }}
+{{- $properties := include "jackdaw.properties" . }}
+{{- $dropsLogins := not (or (include "jackdaw.isSecured" .) (regexMatch `(?mi)^jackdaw\.anonymous\.clients\.allowed=true$` $properties)) }}
+{{- $mayDropAcls := not (or (hasKey $config "authorizer.class.name") (hasPrefix "SASL_" (include "jackdaw.clientProtocol" .))) }}
+{{- if or $dropsLogins $mayDropAcls }}
+
+# The cluster would refuse the first restarted broker if its config were silent about these.
+required=$(jackdaw -q cluster health -o json | node -p 'JSON.parse(fs.readFileSync(0)).requiredSettings.join("\n")') || {
+  required=''
+  echo 'The cluster did not say whether it requires logins or ACLs, so that is not checked.'
+}
+{{- if $dropsLogins }}
+! echo "$required" | grep -qx logins || reject 'this cluster requires logins, but these values do not. Keep its protocol and ssl.client.auth.' \
+  'To give up logins on purpose, set listeners.client.protocol=PLAINTEXT, or jackdaw.anonymous.clients.allowed: true in config.'
+{{- end }}
+{{- if $mayDropAcls }}
+{{- if contains "\nauthorizer.class.name=" $properties }}
+# PLAINTEXT turns off the authorizer that came with SASL. It must not turn off one whose line has been lost from config.
+grep -q 'CLIENT:SASL_' /etc/jackdaw/server.properties || ! grep -q '^authorizer.class.name=.' /etc/jackdaw/server.properties ||
+{{- end }}
+! echo "$required" | grep -qx authorizer.class.name || reject 'this cluster enforces ACLs, but these values do not.' \
+  'Set authorizer.class.name in config: to StandardAuthorizer, with super.users, or to "" to give up ACLs on purpose.'
+{{- end }}
+{{- end }}
 
 leaving='' last=0
 for id in $brokers; do
