@@ -1,6 +1,7 @@
 /** Converts the arguments and results of `getJob` and `getJobs`. */
 import { defaultListedJobs, jobStates, maxListedJobs, toCount, type JobQuery, type QueueJob } from '@jackdaw/client';
 import type { GetJobsOptions, JobInfo } from './api.ts';
+import { parseJson } from './bigint-json.ts';
 import { checkOptionNames, shown } from './check-arguments.ts';
 
 export function checkJobId(id: unknown): void {
@@ -37,7 +38,7 @@ export function toJobInfo<Data>({
 
 function parseData(value: string | null): unknown {
   try {
-    return JSON.parse(value ?? '');
+    return parseJson(value ?? '');
   } catch {
     return undefined;
   }

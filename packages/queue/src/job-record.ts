@@ -3,6 +3,7 @@ import { types } from 'node:util';
 import { errorMessageOf, isErrorObject } from '@jackdaw/base';
 import { jobHeaders, jobIdOf, occurrenceHeader, type AcquiredRecord } from '@jackdaw/client';
 import { dedupIdHeader } from '@jackdaw/protocol';
+import { parseJson, stringifyJson } from './bigint-json.ts';
 import { shown } from './check-arguments.ts';
 
 export interface JobHeader {
@@ -33,7 +34,7 @@ const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 export function encodeData(data: unknown): string {
   let json: string | undefined;
   try {
-    json = JSON.stringify(data, rejectLossyValues) as string | undefined;
+    json = stringifyJson(data, rejectLossyValue);
   } catch (error) {
     throw new TypeError(`The job's data cannot be written as JSON: ${errorMessageOf(error)}`, { cause: error });
   }
@@ -42,17 +43,16 @@ export function encodeData(data: unknown): string {
   return json;
 }
 
-/** A `JSON.stringify` replacer that throws for values that would silently become `null` or `{}`, such as NaN. */
-function rejectLossyValues(this: Readonly<Record<string, unknown>>, key: string, converted: unknown): unknown {
+/** Throws for a value that would silently become `null` or `{}`, such as NaN. */
+function rejectLossyValue(holder: Readonly<Record<string, unknown>>, key: string, converted: unknown): void {
   // Check the original value if the converted one is null, because `toJSON` has already turned an invalid Date into null.
-  const value = converted === null ? this[key] : converted;
+  const value = converted === null ? holder[key] : converted;
   const isLossy =
     typeof value === 'number' ? !Number.isFinite(value) : typeof value === 'object' && value !== null && isLossyObject(value);
   if (isLossy)
     throw new TypeError(
       `${key === '' ? 'it' : shown(key)} is ${shown(value)}. Convert it to a string, an array or a plain object.`,
     );
-  return converted;
 }
 
 /**
@@ -94,7 +94,7 @@ export function encodeHeaders(id: string, policy: readonly JobHeader[], headers:
 export function decodeJob({ record, sharePartition }: AcquiredRecord): DecodedJob {
   const { value, headers } = record;
   if (value === null) throw new SyntaxError('the value is null');
-  const data: unknown = JSON.parse(strictUtf8.decode(value));
+  const data = parseJson(strictUtf8.decode(value));
   const idIndex = headers.findIndex(({ key }) => key === jobHeaders.id);
   const entries: [string, string][] = [];
   for (const [index, header] of headers.entries()) {

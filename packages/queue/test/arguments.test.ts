@@ -47,7 +47,6 @@ test('add rejects data that JSON would change silently, and invalid options', as
   for (const data of [
     undefined,
     handler,
-    1n,
     { size: NaN },
     { at: new Date(NaN) },
     new Error('text'),

@@ -1,0 +1,26 @@
+/** Tests that a job's integers keep their digits. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { parseJson } from '../src/bigint-json.ts';
+import { encodeData } from '../src/job-record.ts';
+
+test('only an integer that would print differently as a number becomes a bigint', () => {
+  const text = '[9007199254740993, -9007199254740993,9007199254740992,1000000000000000000000,1e21,0.12345678901234567,7]';
+  assert.deepEqual(parseJson(text), [9007199254740993n, -9007199254740993n, 2 ** 53, 10n ** 21n, 1e21, 0.12345678901234566, 7]);
+  assert.equal(parseJson('9007199254740993'), 9007199254740993n);
+  assert.deepEqual(parseJson('{"a\\" 9007199254740993":[" 9007199254740993"],"b":9007199254740993}'), {
+    'a" 9007199254740993': [' 9007199254740993'],
+    b: 9007199254740993n,
+  });
+  assert.throws(() => parseJson('[9007199254740993 1]'), SyntaxError);
+});
+
+test('a bigint is stored as an integer, and arrives with the same digits beside any other data', () => {
+  const property = fc.property(fc.bigInt(), fc.jsonValue(), (id, other) => {
+    const text = encodeData({ id, other });
+    assert.equal(text, `{"id":${id},"other":${JSON.stringify(other)}}`);
+    assert.equal(encodeData(parseJson(text)), text);
+  });
+  fc.assert(property, { seed: 1 });
+});
