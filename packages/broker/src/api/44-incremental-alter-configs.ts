@@ -26,7 +26,7 @@ import { checkProtectedConfigs } from './shared/protected-topics.ts';
 import { defineHandler } from './dispatch/handler.ts';
 import { checkListenerChanges } from './shared/listener-changes.ts';
 import { alterCluster, checkMirrorChange } from '../features/mirror/api/mirror-access.ts';
-import { forwardUnlessRecordsPending } from '../features/schedule/api/schedule-disabling.ts';
+import { forwardUnlessRecordsPending } from '../features/schedule/api/schedule-changes.ts';
 import { checkSubscriptionChanges } from '../features/telemetry/api/subscription-changes.ts';
 
 export const incrementalAlterConfigsHandler = defineHandler({

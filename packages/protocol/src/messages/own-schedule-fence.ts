@@ -1,13 +1,15 @@
 /**
  * FenceSchedules: before a broker disables scheduling for a topic, it asks the partition leaders how many records are pending,
- * and has them stop accepting new ones. This is a Jackdaw-specific inter-broker API, with a key far above Kafka's.
+ * and has them stop accepting new ones. Before it enables scheduling, it asks them for records that have no schedule.
+ * This is a Jackdaw-specific inter-broker API, with a key far above Kafka's.
  */
 import type { Body, Draft } from '../schema.ts';
 import { array, int16, int32, int64, int8, message, string, uuid } from '../schema.ts';
 
 export const fenceSchedulesKey = 20_007;
 
-export const fenceActions = { count: 0, fenceAndCount: 1, release: 2 } as const;
+/** `findUnscheduled` needs `jackdaw.version` 8. It counts only the first batch of records that have no schedule. */
+export const fenceActions = { count: 0, fenceAndCount: 1, release: 2, findUnscheduled: 3 } as const;
 
 export const fenceSchedulesRequest = message(
   { name: 'FenceSchedulesRequest', key: fenceSchedulesKey, versions: [0, 0], flexibleFrom: 0 },

@@ -1,4 +1,4 @@
-/** Tests that disabling scheduling strands no acknowledged record, even if producers write or leaders change at the same time. */
+/** Tests that disabling or enabling scheduling strands no acknowledged record, even if producers write or leaders change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apis, Producer, TransactionalProducer } from '@jackdaw/client';
@@ -105,4 +105,28 @@ test('a leader warns about the records that it had if scheduling is disabled wit
     assert.equal(cluster.alter('later', { 'jackdaw.schedule.enable': 'true' }), null);
     cluster.skip(3_600_000);
     assert.deepEqual(cluster.values('orders'), ['one']);
+  }));
+
+test('enabling is undone if a record arrives between the search and the config change', () =>
+  withTopics((cluster) => {
+    cluster.create('plain', {}, [[1, 2]]);
+    const { network } = cluster.sweep.cluster.world;
+    const link = [cluster.node(3).host, cluster.node(4).host] as const;
+    const { responses } = cluster.sweep.withClient('race', async (client, process) => {
+      const producer = new Producer(client);
+      await producer.send({ topic: 'orders', value: 'first' });
+      await client.topic('plain');
+      const configs = [{ name: 'jackdaw.schedule.enable', value: 'true' }];
+      const request = { resources: [{ resourceType: 2, resourceName: 'plain', configs }], validateOnly: false };
+      // Broker 3 can search the partition, but the change waits for its link to the controller.
+      network.block(...link);
+      const altered = client.callNode(3, apis.alterConfigs, request);
+      await process.sleep(500);
+      await producer.send({ ...record, topic: 'plain' });
+      network.open(...link);
+      return await altered;
+    });
+    assert.match(responses[0]?.errorMessage ?? '', /partition 0 already has records/);
+    cluster.sweep.run(1_000);
+    assert.equal(cluster.node(1).services?.topicConfigs.scheduledOf('plain'), null);
   }));

@@ -236,11 +236,13 @@ row('Enabling the feature on a topic with records', (cluster) => {
   cluster.create('plain');
   cluster.produce([{ topic: 'plain', value: 'old', headers: scheduleHeaders('1s', 'orders') }]);
   cluster.produce([{ topic: 'payments', value: 'old' }]);
-  alterAll(cluster, ['plain'], configsOf.later);
+  for (const configs of [configsOf.later, configsOf.retry])
+    assert.match(cluster.alter('plain', configs) ?? '', /partition 0 already has records, which would never be delivered/);
+  cluster.create('empty');
+  alterAll(cluster, ['empty'], configsOf.retry);
   alterAll(cluster, ['payments'], configsOf.delayed);
   expectValues(cluster, ['payments'], ['old']);
   expectDelivery(cluster, ['first'], ['orders']);
-  assert.ok(cluster.sweep.lines.some((line) => line.includes('offsets 0 to 0 of plain-0 will not be delivered')));
 });
 
 row('Changing the delays', (cluster) => {

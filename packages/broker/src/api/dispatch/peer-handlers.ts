@@ -10,7 +10,7 @@ import { fetchOffsetsForBroker } from '../09-offset-fetch.ts';
 import { describeGroupsForBroker } from '../15-describe-groups.ts';
 import { addPartitionsToTransactions } from '../24-add-partitions-to-txn.ts';
 import type { BrokerServices } from './broker-services.ts';
-import { fenceSchedules } from '../../features/schedule/api/schedule-disabling.ts';
+import { fenceSchedules } from '../../features/schedule/api/schedule-leaders.ts';
 import { alterShareOffsetsForBroker } from '../91-share-group-offsets.ts';
 import { writeMarkers } from '../../core/transactions/write-markers.ts';
 import { resumeDeadLetters } from '../../features/share/dead-letter-reminder.ts';

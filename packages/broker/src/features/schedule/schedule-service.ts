@@ -8,9 +8,10 @@ import { ErrorCode } from '@jackdaw/protocol';
 import type { Writer } from '@jackdaw/schedule';
 import { rejected, type AppendCheck, type CheckResult, type ValidatedBatch } from '../../core/append/append-check.ts';
 import type { BrokerFeature, DeletionLimit, RequestedDeletion } from '../host/broker-feature.ts';
-import { LeaderTasks } from '../host/leader-tasks.ts';
+import { LeaderTasks, type Leadership } from '../host/leader-tasks.ts';
 import type { FeatureMetrics } from '../../runtime/metrics/family.ts';
 import type { Partition } from '../../core/replica/partition.ts';
+import { findUnscheduled } from './find-unscheduled.ts';
 import { ScheduleMemory } from './schedule-memory.ts';
 import { planSchedules } from './schedule-check.ts';
 import { ScheduleLeader, type ScheduleStats } from './schedule-leader.ts';
@@ -46,6 +47,10 @@ export class ScheduleService implements BrokerFeature {
   /** Returns an id for FenceSchedules that no other config change uses. */
   newFenceId(nodeId: NodeId): string {
     return `${nodeId}-${this.#broker.clock.wallMs()}-${this.#fenceCount++}`;
+  }
+
+  findUnscheduled(leadership: Leadership, deadlineMs: number): ReturnType<typeof findUnscheduled> {
+    return findUnscheduled(leadership, this.#broker, deadlineMs);
   }
 
   limitDeletion(deletion: RequestedDeletion): Promise<DeletionLimit> | null {

@@ -6,63 +6,28 @@
  * the request has the leaders count, then fence off producers and count again. A fence ends with its leader epoch: if a leader
  * has changed by the time the change is committed, the broker restores the previous configs.
  */
-import type { NodeId } from '@jackdaw/base';
-import { apiError, configResourceTypes, describedOverrides, noError, scheduledTopicOf } from '@jackdaw/metadata';
-import type { ApiError, MetadataImage } from '@jackdaw/metadata';
-import {
-  ErrorCode,
-  errorName,
-  fenceActions,
-  type FenceSchedulesRequest,
-  type FenceSchedulesResponseDraft,
-} from '@jackdaw/protocol';
-import { peerApis } from '../../../core/peers/peer-apis.ts';
-import { PeerError } from '../../../core/peers/peer-client.ts';
-import { controllerApis } from '../../../core/quorum/controller-apis.ts';
-import { sleep } from '../../../runtime/time/sleep.ts';
+import { apiError, type ApiError } from '@jackdaw/metadata';
+import { ErrorCode, errorName, fenceActions } from '@jackdaw/protocol';
 import type { BrokerServices } from '../../../api/dispatch/broker-services.ts';
-import type { AlterationResult, AlteredResource } from '../../../api/shared/config-alterations.ts';
+import type { AlterationResult } from '../../../api/shared/config-alterations.ts';
 import { controllerTimeoutMs, whenImageShows } from '../../../api/shared/image-waits.ts';
-
-type Overrides = ReadonlyMap<string, string | null>;
-type PartitionCount = FenceSchedulesResponseDraft['partitions'][number];
-
-export interface ConfigForwarding<R extends AlteredResource> {
-  /** Returns a topic's overrides as they would be after the change. */
-  readonly overridesAfter: (resource: R, before: Overrides) => Overrides;
-  readonly validateOnly: boolean;
-  /** Sends resources to the controller, and returns their results in the same order. */
-  readonly forward: (resources: readonly R[]) => Promise<readonly AlterationResult[]>;
-}
-
-/** The time for leaders to load their partitions and count. */
-const countTimeoutMs = 5_000;
-const retryBackoffMs = 100;
-
-/** Forwards the resources to the controller, except for those that would strand pending records. */
-export async function forwardUnlessRecordsPending<R extends AlteredResource>(
-  broker: BrokerServices,
-  resources: readonly R[],
-  { overridesAfter, validateOnly, forward }: ConfigForwarding<R>,
-): Promise<readonly AlterationResult[]> {
-  const disablings = resources.map((resource) => {
-    if (resource.resourceType !== configResourceTypes.topic) return null;
-    const before = overridesOf(broker.image(), resource.resourceName);
-    const isDisabling = isScheduling(before) && !isScheduling(overridesAfter(resource, before));
-    return isDisabling ? new Disabling(broker, resource.resourceName) : null;
-  });
-  if (disablings.every((disabling) => disabling === null)) return await forward(resources);
-
-  const errors = await Promise.all(disablings.map(async (disabling) => (await disabling?.prepare(validateOnly)) ?? null));
-  const allowed = resources.filter((_, index) => errors[index] === null);
-  // If this call fails, the change may still be committed, so the fences stay until they expire.
-  const forwarded = allowed.length === 0 ? [] : [...(await forward(allowed))];
-  const results = errors.map((error) => error ?? forwarded.shift() ?? noError);
-  return await Promise.all(results.map(async (result, index) => (await disablings[index]?.finish(result)) ?? result));
-}
+import {
+  callLeaders,
+  countTimeoutMs,
+  countWithRetries,
+  hasFailed,
+  isScheduling,
+  leadersOf,
+  overridesOf,
+  restoreOverrides,
+  total,
+  type Leaders,
+  type Overrides,
+  type PartitionCount,
+} from './schedule-leaders.ts';
 
 /** One attempt to disable scheduling for a topic. */
-class Disabling {
+export class Disabling {
   readonly #broker: BrokerServices;
   readonly #topicName: string;
   readonly #before: Overrides;
@@ -84,16 +49,9 @@ class Disabling {
 
   /** Returns null if the change may be forwarded. Producers are not disturbed if the first count already finds records. */
   async prepare(validateOnly: boolean): Promise<ApiError | null> {
-    const { clock, timers } = this.#broker;
-    const deadlineMs = clock.monotonicMs() + countTimeoutMs;
+    const { clock } = this.#broker;
     let leaders = this.#leaders();
-    let counts = await this.#send(fenceActions.count, leaders);
-    // Retry failed counts, because a leader may not have received the latest metadata yet.
-    while (counts.some(hasFailed) && total(counts) === 0 && clock.monotonicMs() < deadlineMs) {
-      await sleep(timers, retryBackoffMs);
-      leaders = this.#leaders();
-      counts = await this.#send(fenceActions.count, leaders);
-    }
+    const counts = await countWithRetries(this.#broker, () => this.#send(fenceActions.count, (leaders = this.#leaders())));
     const error = this.#errorOf(counts);
     if (error !== null || validateOnly) return error;
     this.#fenced = { leaders, expiryMs: clock.monotonicMs() + this.#fenceMs };
@@ -116,17 +74,9 @@ class Disabling {
   }
 
   async #restore(): Promise<AlterationResult> {
-    const broker = this.#broker;
-    const configs = Array.from(this.#before, ([name, value]) => ({ name, value }));
-    const request = {
-      resources: [{ resourceType: configResourceTypes.topic, resourceName: this.#topicName, configs }],
-      validateOnly: false,
-    };
-    const { responses } = await broker.controller.call(controllerApis.alterConfigs, request, controllerTimeoutMs(broker));
-    const remedy =
-      responses[0]?.errorCode === ErrorCode.NONE
-        ? 'The previous configs were restored; retry the change.'
-        : 'The previous configs could not be restored; set them again to deliver those records.';
+    const remedy = (await restoreOverrides(this.#broker, this.#topicName, this.#before))
+      ? 'The previous configs were restored; retry the change.'
+      : 'The previous configs could not be restored; set them again to deliver those records.';
     return this.#rejection(
       `its leaders changed or were slow to apply the change, so they may have accepted new records. ${remedy}`,
     );
@@ -156,84 +106,16 @@ class Disabling {
   }
 
   #leaders(): Leaders {
-    const topic = this.#broker.image().topicByName(this.#topicName);
-    const partitions = Array.from(topic?.partitions ?? [], ([partitionIndex, { leader, leaderEpoch }]) => {
-      return { partitionIndex, leader, leaderEpoch };
-    });
-    return { topicId: topic?.id ?? '', partitions };
+    return leadersOf(this.#broker, this.#topicName);
   }
 
-  async #send(action: number, { topicId, partitions }: Leaders): Promise<PartitionCount[]> {
-    const common = { action, fenceId: this.#fenceId, fenceMs: this.#fenceMs, timeoutMs: countTimeoutMs, topicId };
-    const responses = Array.from(new Set(partitions.map(({ leader }) => leader)), (nodeId) =>
-      callLeader(this.#broker, nodeId, { ...common, partitions: partitions.filter(({ leader }) => leader === nodeId) }),
-    );
-    return (await Promise.all(responses)).flat();
+  #send(action: number, leaders: Leaders): Promise<PartitionCount[]> {
+    return callLeaders(this.#broker, action, leaders, { fenceId: this.#fenceId, fenceMs: this.#fenceMs });
   }
-}
-
-interface Leaders {
-  readonly topicId: string;
-  readonly partitions: readonly { readonly partitionIndex: number; readonly leader: NodeId; readonly leaderEpoch: number }[];
 }
 
 /** Whether every partition in `current` still has the leader epoch in which it was fenced. */
 function isCoveredBy(current: Leaders, fenced: Leaders): boolean {
   const epochs = new Map(fenced.partitions.map(({ partitionIndex, leaderEpoch }) => [partitionIndex, leaderEpoch]));
   return current.partitions.every(({ partitionIndex, leaderEpoch }) => epochs.get(partitionIndex) === leaderEpoch);
-}
-
-async function callLeader(
-  broker: BrokerServices,
-  leader: NodeId,
-  request: FenceSchedulesRequest,
-): Promise<readonly PartitionCount[]> {
-  const failAll = (errorCode: ErrorCode): PartitionCount[] =>
-    request.partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, pendingRecords: 0 }));
-  if (leader < 0) return failAll(ErrorCode.LEADER_NOT_AVAILABLE);
-  try {
-    return (await broker.peers.call(leader, peerApis.fenceSchedules, { request, timeoutMs: request.timeoutMs + 1_000 }))
-      .partitions;
-  } catch (error) {
-    if (error instanceof PeerError) return failAll(error.errorCode);
-    throw error;
-  }
-}
-
-/** Handles FenceSchedules on the leader of the partitions. */
-export async function fenceSchedules(
-  broker: BrokerServices,
-  request: FenceSchedulesRequest,
-): Promise<FenceSchedulesResponseDraft> {
-  const topicName = broker.image().topicsById.get(request.topicId)?.name ?? '';
-  const deadlineMs = broker.clock.monotonicMs() + request.timeoutMs;
-  const partitions = request.partitions.map(async ({ partitionIndex, leaderEpoch }): Promise<PartitionCount> => {
-    const replica = broker.replicas.get(topicName, partitionIndex);
-    const task = replica?.leader?.leaderEpoch === leaderEpoch ? broker.features.schedules.leaderTasks.get(replica) : null;
-    if (task === null) return { partitionIndex, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, pendingRecords: 0 };
-    if (request.action === fenceActions.release) {
-      task.fence.release(request.fenceId);
-      return { partitionIndex, errorCode: ErrorCode.NONE, pendingRecords: 0 };
-    }
-    if (request.action === fenceActions.fenceAndCount) task.fence.fence(request.fenceId, request.fenceMs);
-    return { partitionIndex, ...(await task.countUndelivered(deadlineMs)) };
-  });
-  return { partitions: await Promise.all(partitions) };
-}
-
-function hasFailed({ errorCode }: PartitionCount): boolean {
-  return errorCode !== ErrorCode.NONE;
-}
-
-function total(counts: readonly PartitionCount[]): number {
-  return counts.reduce((sum, { pendingRecords }) => sum + pendingRecords, 0);
-}
-
-function overridesOf(image: MetadataImage, topicName: string): Overrides {
-  return describedOverrides(image, configResourceTypes.topic, topicName);
-}
-
-/** Whether these configs make a topic deliver scheduled records. A mirrored topic never does, whatever its other configs. */
-function isScheduling(overrides: Overrides): boolean {
-  return scheduledTopicOf(overrides) !== null && (overrides.get('mirror.name') ?? '') === '';
 }
