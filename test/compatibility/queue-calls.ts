@@ -120,7 +120,12 @@ const methods: Record<Exclude<keyof Library.Queue, 'name' | symbol> | keyof type
       await queue.close();
     }
   }),
-  declare: { result: (fixture) => withOwnQueue(fixture, (queue) => queue.declare({ revision: 1, retention: '1h' })) },
+  declare: {
+    result: (fixture) =>
+      withOwnQueue(fixture, (queue) =>
+        queue.declare({ revision: 2 }).then(() => queue.declare({ revision: 1, retention: '1h' })),
+      ),
+  },
   addIfNew: { result: (fixture) => withOwnQueue(fixture, (queue) => queue.addIfNew('job', { jobId: 'new' })) },
   replace: each(replace, ({ queue }, option) => queue.replace('later', 'job', { delay: '1h', ...option })),
   repeat: each(repeat, async ({ queue }, option) => {

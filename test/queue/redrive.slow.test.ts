@@ -188,6 +188,9 @@ describe('redrive', { concurrency: true }, () => {
     ]);
     assert.equal(listed.stdout, '0:0\n0:3\n');
     assert.match(beyond.stderr, /dlq.cli has no record 0:4/);
+    const handled = await runJackdaw(cluster, 'queue redrive cli 0:0 0:2');
+    assert.equal(handled.code, 1);
+    assert.match(handled.stderr, /nothing was changed, .*: 0:2\n/);
     const rest = await runJackdaw(cluster, 'queue redrive cli');
     assert.equal(rest.code, 4);
     assert.match(rest.stderr, /0:3: it would go to victim/);

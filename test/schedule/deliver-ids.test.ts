@@ -1,7 +1,7 @@
-/** Tests that a `deliver-id` is compared as bytes, and applies within one partition. */
+/** Tests that a `deliver-id` is compared as bytes, and selects its partition. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { apis, listScheduledRecords, TransactionalProducer } from '@jackdaw/client';
+import { apis, listScheduledRecords, partitionForKey, TransactionalProducer } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
 
@@ -46,15 +46,35 @@ test('binary ids are compared as bytes, also in a transaction and after a restar
   assert.deepEqual(await listed(), expected);
 });
 
-test('a record with an id and no key is cancelled in its own partition', async (context) => {
+test("only a cancellation is accepted outside its id's partition, and it applies only where it is sent", async (context) => {
   const jackdaw = await cluster(context, 3);
   const pendingCount = async (): Promise<number> =>
     (await listScheduledRecords(await jackdaw.client(), { topic: 'later', limit: 10 })).length;
-  await jackdaw.produce('later', [{ ...record('61', 'v'), partition: 1 }]);
-  await jackdaw.produce('later', [{ ...record('61', null), partition: 2 }]);
+  const own = partitionForKey(Buffer.from('a'), 3);
+  const other = (own + 1) % 3;
+  await assert.rejects(jackdaw.produce('later', [{ ...record('61', 'v'), partition: other }]), {
+    codeName: 'INVALID_RECORD',
+    message: new RegExp(`belongs in partition ${own} of later, not in partition ${other}.*murmur2_random`),
+  });
+  await jackdaw.produce('later', [{ ...record('61', 'v'), partition: own }]);
+  await jackdaw.produce('later', [{ ...record('61', null), partition: other }]);
   assert.equal(await pendingCount(), 1);
-  await jackdaw.produce('later', [{ ...record('61', null), partition: 1 }]);
+  await jackdaw.produce('later', [{ ...record('61', null), partition: own }]);
   assert.equal(await pendingCount(), 0);
+});
+
+test('in an ordinary topic and in a retry topic, the key selects the partition of a record with an id', async (context) => {
+  const jackdaw = await cluster(context);
+  const retry = { 'jackdaw.retry.to': 'orders', 'jackdaw.retry.delays': '1h' };
+  for (const [topic, configs] of Object.entries({ plain: {}, retries: retry })) {
+    await jackdaw.createTopic(topic, { partitions: 3, configs });
+    await jackdaw.produce(
+      topic,
+      Array.from('abcdef', (id) => ({ key: 'ann', value: id, headers: [{ key: 'deliver-id', value: id }] })),
+    );
+    const partitions = (await jackdaw.messages(topic)).map(({ partition }) => partition);
+    assert.deepEqual(partitions, Array(6).fill(partitionForKey(Buffer.from('ann'), 3)));
+  }
 });
 
 test('partitions can be added to a retry topic and to a schedule topic', async (context) => {

@@ -40,6 +40,8 @@ for (const jobId of ['early', 'removed-early']) await oldQueue.add(null, { jobId
 assert.equal(await oldQueue.remove('removed-early'), true);
 for (const jobId of ['dead-1', 'dead-2']) await oldQueue.add('bad', { jobId });
 for (const jobId of ['delayed-1', 'delayed-2', 'delayed-3']) await oldQueue.add(null, { jobId, delay: '1d' });
+const keyed = Array.from({ length: 6 }, (_, i) => `keyed-${i}`);
+for (const jobId of keyed) await oldQueue.add(null, { jobId, key: 'ann', delay: '1d' });
 await oldQueue.repeat('daily', null, { every: '1d' });
 const planned = await oldQueue.repeating();
 const workers = { old: startWorker('old'), new: startWorker('new') };
@@ -84,6 +86,12 @@ for (const [name, queue, index] of [
   await worker.close();
 }
 assert.deepEqual(await newQueue.repeating(), planned);
+// The old release has put these jobs in their key's partition.
+for (const jobId of keyed) {
+  await newQueue.add(null, { jobId, key: 'ann', delay: '1d' });
+  assert.equal((await newQueue.getJobs({ state: 'delayed' })).filter(({ id }) => id === jobId).length, 1, jobId);
+  assert.deepEqual([await newQueue.cancel(jobId), await newQueue.getJob(jobId)], [true, null], jobId);
+}
 assert.equal(await statusOf(oldQueue, 'delayed-3'), 'delayed');
 console.log(`${ids.length} jobs`);
 await Promise.all([oldQueue.close(), newQueue.close()]);

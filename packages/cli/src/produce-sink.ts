@@ -3,6 +3,7 @@
  */
 import {
   Producer,
+  ScheduleRouter,
   TransactionalProducer,
   type Cluster,
   type Delivery,
@@ -28,17 +29,24 @@ export async function openSink(
 ): Promise<ProduceSink> {
   if (transactionalId === undefined) {
     const producer = new Producer(cluster, options);
-    return { isTransactional: false, send: (record) => producer.send(record), finish: () => producer.close() };
+    const router = new ScheduleRouter(cluster, producer);
+    return {
+      isTransactional: false,
+      send: (record) => router.send(record),
+      finish: () => router.flush().then(() => producer.close()),
+    };
   }
   const { acks, ...others } = options;
   if (acks !== -1) throw new UsageError('--transactional-id requires --acks all');
   const producer = await TransactionalProducer.open(cluster, { ...others, transactionalId });
+  const router = new ScheduleRouter(cluster, producer);
   producer.begin();
   return {
     isTransactional: true,
-    send: (record) => producer.send(record),
+    send: (record) => router.send(record),
     finish: async (isWhole) => {
       try {
+        await router.flush();
         if (isWhole) await producer.commit();
       } finally {
         // Closing aborts the transaction if it is still open.

@@ -337,6 +337,9 @@ export {
 } from './admin/transactions.ts';
 export { Producer } from './producer.ts';
 export { withSender } from './record-sender.ts';
+export { ScheduleRouter } from './schedule-router.ts';
+export { countSchedules } from './admin/count-schedules.ts';
+export { describeIds, type IdRules } from './admin/describe-ids.ts';
 export { createQueue, describeQueueSupport, type InspectedQueue, type QueueResource } from './queues/create-queue.ts';
 export { parseQueueOptions, toCount, toDurationMs, toFlag } from './queues/parse-options.ts';
 export { CancellationResults } from './queues/cancellation-results.ts';

@@ -3,14 +3,14 @@
  * producer ID per request. It also makes quotas effective: brokers throttle connections, so a new producer per request would
  * never be throttled.
  */
-import { KafkaError, maxDecompressedBytes, Producer } from '@jackdaw/client';
+import { KafkaError, maxDecompressedBytes, Producer, ScheduleRouter } from '@jackdaw/client';
 import type { Cluster, Delivery, ProducerOptions, ProducerRecord } from '@jackdaw/client';
 
 export class UserProducers {
   readonly #options: Omit<ProducerOptions, 'idempotent'>;
   /** The producer for each client. Producers need no cleanup, because closing a client also closes its producer's connections. */
-  readonly #idempotent = new WeakMap<Cluster, Producer>();
-  readonly #plain = new WeakMap<Cluster, Producer>();
+  readonly #idempotent = new WeakMap<Cluster, ScheduleRouter>();
+  readonly #plain = new WeakMap<Cluster, ScheduleRouter>();
   #compressing: UserProducers | undefined;
 
   constructor(options: Omit<ProducerOptions, 'idempotent'>) {
@@ -26,7 +26,10 @@ export class UserProducers {
     let producer = producers.get(cluster);
     if (producer === undefined) {
       const isolatesRejections = mayWrite && this.#options.isolatesRejections === true;
-      producer = new Producer(cluster, { ...this.#options, idempotent: mayWrite, isolatesRejections });
+      producer = new ScheduleRouter(
+        cluster,
+        new Producer(cluster, { ...this.#options, idempotent: mayWrite, isolatesRejections }),
+      );
       producers.set(cluster, producer);
     }
     return producer.send(record);

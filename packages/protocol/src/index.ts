@@ -67,6 +67,8 @@ export {
   redriveLogOf,
   type QueueKind,
   type QueueNames,
+  jobIdScopes,
+  type JobIdScope,
 } from './queues.ts';
 export { jobHeaders, jobPolicyOf, maxJobAttempts, maxJobTimeoutMs, releaseSettingsOf, type JobPolicy } from './job-policy.ts';
 export { fullReplicationFactor, growsWithClusterKey, minIsrFor, minIsrKey, type MinIsrSetting } from './replica-defaults.ts';

@@ -34,6 +34,16 @@ export const queueRevisionKey = 'jackdaw.queue.revision';
 /** The group config that names a share group's dead-letter topic. */
 export const deadLetterTopicKey = 'errors.deadletterqueue.topic.name';
 
+/**
+ * The jobs among which an id is unique, in a queue's job topic and schedule topic.
+ * - `none`: the topic is neither of these.
+ * - `partition`: below `jackdaw.version` 8, a key selects the partition, and each partition has its own ids.
+ * - `queue`: the id selects the partition.
+ * - `key`: in an ordered queue, the key selects the partition, and each key has its own ids.
+ */
+export const jobIdScopes = ['none', 'partition', 'queue', 'key'] as const;
+export type JobIdScope = (typeof jobIdScopes)[number];
+
 /** What the metadata says about a topic, and about the share group of the same name. */
 export interface QueueFacts {
   /** The topic's `jackdaw.queue.role`. */

@@ -55,7 +55,7 @@ export interface DeclareOptions extends CreateOptions {
   readonly revision: number;
 }
 
-/** An option that `declare` has not applied. */
+/** An option that `declare` has not applied, because its revision is not new. */
 export interface QueueDifference {
   /** Such as `'retention'`. */
   readonly option: string;
@@ -65,9 +65,8 @@ export interface QueueDifference {
    * - `superseded`: a higher revision has been declared.
    * - `unsafe`: the change could delete jobs, free ids early or reorder jobs.
    * - `already-applied`: the option or the setting has changed since this revision was applied.
-   * - `unsupported`: the cluster runs Apache Kafka.
    */
-  readonly reason: 'superseded' | 'unsafe' | 'already-applied' | 'unsupported';
+  readonly reason: 'superseded' | 'unsafe' | 'already-applied';
 }
 
 /** A job in its `backoff` waits for its next attempt. A `finished` job has a {@link JobOutcome}. */
@@ -142,7 +141,7 @@ export interface QueueCounts {
 }
 
 export interface JobOptions {
-  /** Jobs with the same key are stored in one partition, in the order of the calls. An ordered queue runs them in that order. */
+  /** An ordered queue runs a key's jobs in the order of the calls. Otherwise it selects the partition, unless a `jobId` does. */
   readonly key?: string | undefined;
   /** Replaces the queue's attempts for this job. From 1 to 10,000. */
   readonly attempts?: number | undefined;
@@ -160,8 +159,8 @@ export interface JobOptions {
 
 export interface AddOptions extends JobOptions {
   /**
-   * The job's id, of up to 200 characters. Within the queue's id window, repeating the call adds nothing. The calls must have the
-   * same key. A delayed job is checked again when it is due.
+   * The job's id, of up to 200 characters. Within the queue's id window, repeating the call adds nothing. In an ordered queue,
+   * each key has its own ids. A delayed job is checked again when it is due.
    */
   readonly jobId?: string | undefined;
   /** How long to hold the job back. */

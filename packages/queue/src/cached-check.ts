@@ -15,6 +15,11 @@ export class CachedCheck<T> {
     this.#check = check;
   }
 
+  /** Makes the next call look again. */
+  expire(): void {
+    this.#result = undefined;
+  }
+
   /** Concurrent callers share one lookup. A failure is not cached. */
   get(): Promise<T> {
     if (this.#result !== undefined && this.#clock.monotonicMs() < this.#recheckAtMs) return this.#result;

@@ -6,7 +6,6 @@ import type { DeclareOptions, QueueDifference } from './api.ts';
 const remedies = {
   unsafe: 'A declaration does not make this change. Declare the current value, or change the queue by hand.',
   'already-applied': 'This revision was already applied. Raise it to change the setting.',
-  unsupported: 'On Apache Kafka, a declaration does not change settings. Use queue.update(options).',
 } as const;
 
 export function parseDeclaration(options: DeclareOptions | undefined): QueueOptions & { readonly revision: number } {

@@ -1,6 +1,16 @@
 /** Looks up a queue's topics. They are never auto-created: such a topic would lack the settings that keep jobs safe. */
-import { apis, KafkaError, QueueError, queueNames, sleepUnlessAborted, type Cluster, type TopicMetadata } from '@jackdaw/client';
-import { dedupWindowKey, ErrorCode } from '@jackdaw/protocol';
+import {
+  apis,
+  describeIds,
+  KafkaError,
+  type IdRules,
+  QueueError,
+  queueNames,
+  sleepUnlessAborted,
+  type Cluster,
+  type TopicMetadata,
+} from '@jackdaw/client';
+import { dedupWindowKey, ErrorCode, type JobIdScope } from '@jackdaw/protocol';
 
 /** How many times a missing topic is looked up, because a topic that was just created may not have reached every broker yet. */
 const lookupsOfMissingTopic = 5;
@@ -50,15 +60,20 @@ export async function findScheduleTopic(cluster: Cluster, queue: string): Promis
   return topic;
 }
 
+export function findIdRules(cluster: Cluster, queue: string, topicName: string): Promise<IdRules> {
+  const describe = (): Promise<IdRules> =>
+    describeIds(cluster, topicName).catch(async (error: unknown) => {
+      if (error instanceof KafkaError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        await findAgain(cluster, queue, topicName);
+      throw error;
+    });
+  return cluster.retrying(describe, { what: `check the id window of ${topicName}` });
+}
+
 /** Checks that the topic deduplicates by id. Without that, the brokers would store a job's duplicates without an error. */
-export async function expectDeduplication(cluster: Cluster, queue: string, topicName: string): Promise<void> {
-  const describe = async (): Promise<number> => {
-    const { errorCode, windowMs } = await cluster.callAny(apis.describeDeduplication, { topicName });
-    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) await findAgain(cluster, queue, topicName);
-    if (errorCode !== ErrorCode.NONE) throw new KafkaError(errorCode);
-    return windowMs;
-  };
-  if ((await cluster.retrying(describe, { what: `check the id window of ${topicName}` })) > 0) return;
+export async function expectDeduplication(cluster: Cluster, queue: string, topicName: string): Promise<JobIdScope> {
+  const { windowMs, jobIdScope } = await findIdRules(cluster, queue, topicName);
+  if (windowMs > 0) return jobIdScope;
   throw new IncompleteQueueError(
     'USAGE',
     `A jobId needs an id window, which ${topicName} lacks. Add it with queue.create() or: jackdaw queue create ${queue}\n` +

@@ -1,25 +1,27 @@
 /**
  * Writes the records of `add`, `replace`, `repeat` and `cancel`.
  *
- * A schedule partition knows only its own jobs. Which one has a job depends on its key, on the number of partitions when it was
- * added, and on the release that added it. So a cancellation goes to every partition, and a repeating job stays where it is.
+ * A schedule partition knows only its own jobs. Which one has a job depends on its id or key, on the number of partitions when it
+ * was added, and on the release that added it. So a cancellation goes to every partition, and a repeating job stays where it is.
  */
-import { errorMessageOf } from '@jackdaw/base';
+import { errorMessageOf, grouped } from '@jackdaw/base';
 import {
   CancellationResults,
+  countSchedules,
   cronMisreadingOf,
   isJackdawCluster,
   listScheduledRecords,
   QueueError,
   queueNames,
   type Cluster,
+  type IdRules,
   type Producer,
   type ScheduledRecord,
   type TopicMetadata,
 } from '@jackdaw/client';
 import { dedupIdHeader, int32Max, skipOverlapHeader } from '@jackdaw/protocol';
 import { CachedCheck } from './cached-check.ts';
-import { expectDeduplication, findAgain, findJobTopic, findScheduleTopic } from './find-topic.ts';
+import { expectDeduplication, findAgain, findIdRules, findJobTopic, findScheduleTopic } from './find-topic.ts';
 import { cancellationOf, repeatPrefix, type OutgoingJob } from './job-options.ts';
 import { JobSpreader } from './job-spreader.ts';
 import { hashPartition, TopicWriter, type StoredJob, type TopicChecks } from './topic-writer.ts';
@@ -42,6 +44,7 @@ export class JobWriter {
   readonly #queue: string;
   readonly #jobChecks: TopicChecks;
   readonly #scheduleChecks: TopicChecks;
+  readonly #scheduleIds: CachedCheck<IdRules>;
   readonly #jobs: TopicWriter;
   readonly #scheduledJobs: TopicWriter;
   /** For each id, the latest unfinished call that takes several writes. Later calls with the id wait for it. */
@@ -77,18 +80,31 @@ export class JobWriter {
       return topic;
     });
     this.#scheduleChecks = checksOf(queueNames(queue).scheduleTopic, findScheduleTopic);
+    this.#scheduleIds = new CachedCheck(clock, () => findIdRules(cluster, queue, queueNames(queue).scheduleTopic));
     this.#jobs = new TopicWriter(producer, this.#jobChecks, spreader);
     this.#scheduledJobs = new TopicWriter(producer, this.#scheduleChecks);
+  }
+
+  /** Makes the next job read the queue's id settings again. */
+  onSettingsChanged(): void {
+    for (const check of [this.#jobChecks.deduplication, this.#scheduleChecks.deduplication, this.#scheduleIds]) check.expire();
   }
 
   /** Resolves once the job, or an earlier one with its `jobId`, is committed. */
   add(job: OutgoingJob, signal?: Signal): Promise<StoredJob> {
     if (!job.isScheduled) return this.#jobs.write(job, signal);
-    if (!job.isDeduplicated || job.key === null) return this.#afterCalls(job.id, () => this.#scheduledJobs.write(job, signal));
+    const { key } = job;
+    if (!job.isDeduplicated || key === null) return this.#afterCalls(job.id, () => this.#scheduledJobs.write(job, signal));
     return this.#exclusively(job.id, async () => {
       const stored = await this.#scheduledJobs.write(job, signal);
-      const partition = hashPartition(job.id, await this.#scheduleChecks.topic.get());
-      if (stored.isDuplicate || stored.partition === partition) return stored;
+      const scope = await this.#scheduleChecks.deduplication.get();
+      const partition = hashPartition(scope === 'queue' ? key : job.id, await this.#scheduleChecks.topic.get());
+      if (stored.isDuplicate || scope === 'key' || stored.partition === partition) return stored;
+      if (scope === 'queue') {
+        // The job replaces a pending one with its id, which release 0.8.0 has put in the key's partition.
+        await this.#writeTo([partition], cancellationOf(job.id));
+        return stored;
+      }
       // Release 0.5.0 and calls without the key use the id's partition. An empty value takes the id there, and replaces its job.
       await this.#writeTo([partition], {
         ...cancellationOf(job.id, ['deliver-id', dedupIdHeader]),
@@ -102,9 +118,12 @@ export class JobWriter {
   replace(job: OutgoingJob, signal: Signal): Promise<unknown> {
     return this.#exclusively(job.id, async () => {
       const topic = await this.#fetchTopic();
-      const partition = hashPartition(job.key ?? job.id, topic);
+      const scope = job.key === null ? null : (await this.#scheduleIds.get()).jobIdScope;
+      const partition = hashPartition(scope === 'queue' ? job.id : (job.key ?? job.id), topic);
+      // In an ordered queue, a cancellation with a key spares the jobs of other keys.
+      const cancellation = { ...cancellationOf(job.id), key: job.key };
       // Cancel first. Otherwise two processes that choose different partitions could cancel each other's job.
-      await this.#writeTo(partitionsExcept(topic, partition), cancellationOf(job.id), signal);
+      await this.#writeTo(partitionsExcept(topic, partition), cancellation, signal);
       await this.#writeTo([partition], job, topic.partitions.length === 1 ? signal : undefined);
     });
   }
@@ -138,6 +157,18 @@ export class JobWriter {
   async listRepeating(): Promise<ScheduledRecord[]> {
     const { name: topic } = await this.#fetchTopic();
     return await listScheduledRecords(this.#cluster, { topic, limit: noListLimit, onlyRepeating: true });
+  }
+
+  /** Like `listRepeating`, but throws instead of leaving jobs out. */
+  async listAllRepeating(): Promise<ScheduledRecord[]> {
+    const records = await this.listRepeating();
+    const isCut = [...grouped(records, ({ partition }) => partition).values()].some(
+      ({ length }) => length >= maxListedPerPartition,
+    );
+    const count = isCut ? (await countSchedules(this.#cluster, await this.#fetchTopic())).repeating : 0;
+    if (count <= records.length) return records;
+    const problem = `The queue has ${count} repeating jobs, but each partition lists at most ${maxListedPerPartition}.`;
+    throw new QueueError('USAGE', `${problem} Use getJob(id) to find one, or counts() for their number.`);
   }
 
   /** Emits one process warning for each schedule that probably means something else than its author thinks. */

@@ -104,8 +104,8 @@ export class Queue<Data = unknown> {
 
   /**
    * Creates the queue, or applies the options if `revision` is higher than any declared before. Every process may call this at
-   * startup. It never shortens a retention or the id window, and never changes the partitions, the replicas or the ordering.
-   * Resolves to the options that it has not applied.
+   * startup. It rejects a new revision that would shorten a retention or the id window, or change the partitions, the replicas
+   * or the ordering. For a revision that is not new, it resolves to the options that differ from the queue's.
    */
   async declare(options: DeclareOptions): Promise<QueueDifference[]> {
     const declaration = parseDeclaration(options);
@@ -158,9 +158,9 @@ export class Queue<Data = unknown> {
     return await this.#write(options.signal, (signal) => this.#writer.cancel(jobId, cancellations, signal));
   }
 
-  /** Lists the repeating jobs, up to 10,000 for each partition, in the order of their next occurrences. */
+  /** Lists the repeating jobs in the order of their next occurrences. It rejects if a partition has more than 10,000. */
   async repeating(): Promise<RepeatingJob[]> {
-    const records = await this.#manage(() => this.#writer.listRepeating());
+    const records = await this.#manage(() => this.#writer.listAllRepeating());
     return records.flatMap(({ deliverId, dueMs, repeat }) => {
       if (deliverId === null || repeat === null) return [];
       const id = deliverId.startsWith(repeatPrefix) ? deliverId.slice(repeatPrefix.length) : deliverId;
@@ -194,13 +194,16 @@ export class Queue<Data = unknown> {
     return await this.#manage(() => this.#admin.alter('retry', id));
   }
 
-  /** Removes a job, so that it does not run again. Resolves to false if it is running, finished or unknown. */
+  /**
+   * Removes a job, so that it does not run again, and frees its id if it has never run. Resolves to false if it is running,
+   * finished or unknown.
+   */
   async remove(id: string): Promise<boolean> {
     checkJobId(id);
     return await this.#manage(() => this.#admin.alter('remove', id));
   }
 
-  /** Removes all jobs that are waiting, in their backoff or delayed. Running jobs continue. */
+  /** Removes all jobs that are waiting, in their backoff or delayed. Running jobs continue. Ids are freed as by `remove`. */
   async purge(options: PurgeOptions = {}): Promise<PurgeCounts> {
     checkOptionNames(options, 'purge', ['repeating', 'dead']);
     const scope = { repeating: toFlag(options.repeating ?? false, 'repeating'), dead: toFlag(options.dead ?? false, 'dead') };
@@ -211,6 +214,7 @@ export class Queue<Data = unknown> {
   async update(options: CreateOptions): Promise<void> {
     const settings = parseQueueOptions(options);
     await this.#manage((cluster) => updateQueue(cluster, this.name, settings));
+    this.#writer.onSettingsChanged();
   }
 
   /** Deletes the queue with all its jobs and dead letters. It rejects, and changes nothing, while the queue has workers. */

@@ -1,6 +1,6 @@
 /** Sends jobs to one of a queue's topics in the order of the calls, after checking that the topic supports what each job uses. */
 import { KafkaError, needsJackdaw, partitionForKey, throwWithHint, type Producer, type TopicMetadata } from '@jackdaw/client';
-import { duplicateIdMessage, ErrorCode } from '@jackdaw/protocol';
+import { duplicateIdMessage, ErrorCode, type JobIdScope } from '@jackdaw/protocol';
 import type { CachedCheck } from './cached-check.ts';
 import type { OutgoingJob } from './job-options.ts';
 import type { JobSpreader } from './job-spreader.ts';
@@ -8,7 +8,7 @@ import type { JobSpreader } from './job-spreader.ts';
 export interface TopicChecks {
   readonly topic: CachedCheck<TopicMetadata>;
   readonly isJackdaw: CachedCheck<boolean>;
-  readonly deduplication: CachedCheck<void>;
+  readonly deduplication: CachedCheck<JobIdScope>;
 }
 
 export interface StoredJob {
@@ -19,6 +19,12 @@ export interface StoredJob {
   readonly offset: number;
 }
 
+interface Destination {
+  readonly topic: TopicMetadata;
+  /** `none` for a job without a `jobId`. */
+  readonly idScope: JobIdScope;
+}
+
 export class TopicWriter {
   readonly #producer: Pick<Producer, 'send'>;
   readonly #checks: TopicChecks;
@@ -26,8 +32,8 @@ export class TopicWriter {
   /** Resolves once the latest job has been handed to the producer, or has failed its checks. */
   #lastHandedOver: Promise<unknown> = Promise.resolve();
   /**
-   * The unconfirmed jobs with a `jobId`, by partition and id. A second job with the same id only waits for the first, because
-   * the broker rejects an id that appears twice in a batch.
+   * The unconfirmed jobs with a `jobId`, by partition and id, and in an ordered queue by key. A second job with the same id only
+   * waits for the first, because the broker rejects an id that appears twice in a batch.
    */
   readonly #unconfirmed = new Map<string, Promise<StoredJob>>();
 
@@ -39,14 +45,16 @@ export class TopicWriter {
 
   /** Resolves once the job, or an earlier one with its `jobId`, is committed. */
   async write(job: OutgoingJob, signal: AbortSignal | undefined): Promise<StoredJob> {
-    const checked = job.jackdawFeature === null ? this.#checks.topic.get() : this.#checkFeatures(job, job.jackdawFeature);
+    const checked: Promise<TopicMetadata | Destination> =
+      job.jackdawFeature === null ? this.#checks.topic.get() : this.#checkFeatures(job, job.jackdawFeature);
     // The checks differ between jobs, so each job also waits for its predecessor. The result is wrapped, so that the next job
     // does not wait for the broker's response.
-    const handedOver = Promise.allSettled([checked, this.#lastHandedOver]).then(([topic]) => {
-      if (topic.status === 'rejected') throw topic.reason;
+    const handedOver = Promise.allSettled([checked, this.#lastHandedOver]).then(([result]) => {
+      if (result.status === 'rejected') throw result.reason;
       signal?.throwIfAborted();
-      const partition = job.partition ?? partitionOf(job, topic.value) ?? this.#spreader?.nextPartition() ?? null;
-      return { stored: this.#sendOnce(job, topic.value, partition) };
+      const destination: Destination = 'idScope' in result.value ? result.value : { topic: result.value, idScope: 'none' };
+      const partition = job.partition ?? partitionOf(job, destination) ?? this.#spreader?.nextPartition() ?? null;
+      return { stored: this.#sendOnce(job, destination, partition) };
     });
     this.#lastHandedOver = handedOver;
     return await (
@@ -54,20 +62,20 @@ export class TopicWriter {
     ).stored;
   }
 
-  async #checkFeatures({ isDeduplicated }: OutgoingJob, feature: string): Promise<TopicMetadata> {
+  async #checkFeatures({ isDeduplicated }: OutgoingJob, feature: string): Promise<Destination> {
     const topic = await this.#checks.topic.get();
     if (!(await this.#checks.isJackdaw.get())) throwWithHint(needsJackdaw(feature));
-    if (isDeduplicated) await this.#checks.deduplication.get();
-    return topic;
+    return { topic, idScope: isDeduplicated ? await this.#checks.deduplication.get() : 'none' };
   }
 
-  #sendOnce(job: OutgoingJob, topic: TopicMetadata, partition: number | null): Promise<StoredJob> {
+  #sendOnce(job: OutgoingJob, { topic, idScope }: Destination, partition: number | null): Promise<StoredJob> {
     if (!job.isDeduplicated && job.value !== null) return this.#send(job, topic.name, partition);
-    const slot = `${partition}/${job.id}`;
+    const name = `${partition}/${job.id}`;
     if (job.value === null) {
-      this.#unconfirmed.delete(slot);
+      this.#unconfirmed.delete(name);
       return this.#send(job, topic.name, partition);
     }
+    const slot = idScope === 'key' ? JSON.stringify([name, job.key]) : name;
     const earlier = this.#unconfirmed.get(slot);
     if (earlier !== undefined) return earlier.then((first) => ({ ...first, isDuplicate: true }));
     const stored: Promise<StoredJob> = this.#send(job, topic.name, partition).finally(() => {
@@ -95,11 +103,11 @@ export class TopicWriter {
 }
 
 /**
- * A key's jobs must meet in one partition to keep their order, and those with the same id to be deduplicated.
- * Returns null to let the producer choose.
+ * Jobs with the same id must meet in one partition to be deduplicated, and those with the same key to keep their order. The id
+ * takes precedence unless the queue is ordered. Returns null to let the producer choose.
  */
-function partitionOf({ id, key, isScheduled, isDeduplicated }: OutgoingJob, topic: TopicMetadata): number | null {
-  const hashed = key ?? (isScheduled || isDeduplicated ? id : null);
+function partitionOf({ id, key, isScheduled, isDeduplicated }: OutgoingJob, { topic, idScope }: Destination): number | null {
+  const hashed = idScope === 'queue' ? id : (key ?? (isScheduled || isDeduplicated ? id : null));
   return hashed === null ? null : hashPartition(hashed, topic);
 }
 

@@ -1,7 +1,11 @@
 /** Tests deduplication by id as a Kafka producer sees it, and the producer option that isolates rejected records. */
 import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { alterConfigs, apis, describeProducers, Producer, TransactionalProducer } from '@jackdaw/client';
+import { pathToFileURL } from 'node:url';
+import { alterConfigs, apis, describeProducers, listOffsets, Producer, TransactionalProducer } from '@jackdaw/client';
 import { encodeBatch, errorName, type BatchToWrite } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 
@@ -135,4 +139,24 @@ test('a new leader loads ids and releases from its log, and confirms no duplicat
   await three.broker(6 - first - leader).kill();
   assert.deepEqual(await sendOnce(three, 'moved', ['c=5'], { leader, acks: 1 }), ['NONE']);
   assert.deepEqual(await sendOnce(three, 'moved', ['c=6'], { leader, timeoutMs: 100 }), ['REQUEST_TIMED_OUT']);
+});
+
+test('a new leader also loads the ids of records that are only in the tier', async (t) => {
+  const store = await mkdtemp(join(tmpdir(), 'jackdaw-store-'));
+  const tiered = await startCluster({
+    config: {
+      'remote.log.storage.system.enable': true,
+      'jackdaw.store.url': pathToFileURL(store).href,
+      'remote.log.manager.task.interval.ms': 50,
+      'log.retention.check.interval.ms': 50,
+    },
+    topics: { paid: { configs: { ...configs, 'remote.storage.enable': 'true', 'local.retention.ms': '1' } } },
+  });
+  t.after(() => tiered.stop().then(() => rm(store, { recursive: true })));
+  assert.deepEqual(await send(tiered, 'paid', ['a=1', 'b=2', 'b=']), ['NONE']);
+  const earliestLocal = [{ topic: 'paid', partition: 0, at: { timestamp: -4 } }];
+  await tiered.waitFor('the upload', async () => (await listOffsets(await tiered.client(), earliestLocal))[0]?.offset === 3);
+  await tiered.broker(1).stop();
+  await tiered.broker(1).start();
+  assert.deepEqual(await send(tiered, 'paid', ['b=3', 'a=4']), ['INVALID_RECORD', `1: ${duplicate}`]);
 });

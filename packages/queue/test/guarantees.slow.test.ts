@@ -14,6 +14,7 @@ import {
   listOverdueQueues,
   partitionForKey,
   Producer,
+  ShareConsumer,
 } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { Queue, Worker, type CreateOptions, type Job, type JobHandler } from '../src/index.ts';
@@ -121,8 +122,8 @@ test('after a delayed job has run, replace adds a job and cancel frees the id', 
   );
 });
 
-test("a key's delayed jobs arrive in the order of their due times, and do not hold back its other jobs", async (t) => {
-  const { queue, stored } = await setUp(t, 'due', { partitions: 4 });
+test("an ordered key's delayed jobs arrive in the order of their due times, and do not hold back its other jobs", async (t) => {
+  const { queue, stored } = await setUp(t, 'due', { partitions: 4, ordered: true });
   await Promise.all(
     numbers(40).map((i) => queue.add(40 - i, { key: 'k', delay: `${40 - i}m`, jobId: i % 2 === 0 ? `id-${i}` : undefined })),
   );
@@ -273,6 +274,62 @@ test('cancel frees an id that is held only once its job has finished, and remove
     (await queue.getJobs()).map(({ id }) => id),
     ['a'],
   );
+});
+
+test('removing a job frees its id only if it has never run, also across a restart', async (t) => {
+  const { queue, work } = await setUp(t, 'freed', { backoff: '1m', idWindow: '1d' });
+  await queue.add('fails', { jobId: 'failed' });
+  const { worker } = work(() => Promise.reject(new Error('failed')));
+  await single.waitFor('the backoff', async () => (await queue.getJob('failed'))?.state === 'backoff');
+  await worker.close();
+  await queue.add('old', { jobId: 'due', delay: 1 });
+  await single.waitFor('the delivery', async () => (await queue.getJobs({ state: 'delayed' })).length === 0);
+  for (const jobId of ['removed', 'again']) await queue.add('old', { jobId });
+  for (const jobId of ['failed', 'due', 'removed', 'again']) assert.equal(await queue.remove(jobId), true);
+  assert.equal((await queue.getJob('removed'))?.outcome, 'removed');
+  assert.equal(await queue.addIfNew('new', { jobId: 'again' }), true);
+  await single.broker(1).stop();
+  await single.broker(1).start();
+  const added = await Promise.all(['failed', 'removed', 'again'].map((jobId) => queue.addIfNew('new', { jobId })));
+  assert.deepEqual([...added, await queue.addIfNew('new', { jobId: 'due', delay: 1 })], [false, true, false, true]);
+  const { jobs } = work();
+  single.advanceTime('1s');
+  await single.waitForQueue('freed');
+  assert.deepEqual(jobs.map(({ id, data }) => `${id} ${String(data)}`).toSorted(), ['again new', 'due new', 'removed new']);
+});
+
+test("in an ordered queue, replace with a key leaves the other keys' jobs with that id alone", async (t) => {
+  const { queue, stored } = await setUp(t, 'keyed', { ordered: true });
+  for (const key of ['ann', 'bob']) await queue.add(key, { jobId: 'reminder', key, delay: '1m' });
+  await queue.replace('reminder', 'ann again', { key: 'ann', delay: '2m' });
+  single.advanceTime('3m');
+  await single.waitFor('the delivery', async () => (await queue.getJobs({ state: 'delayed' })).length === 0);
+  assert.deepEqual(await stored(), ['bob', 'ann again']);
+});
+
+test('a fetch in batch mode gets only the jobs that it asked for, but another group gets the whole batch', async (t) => {
+  const { queue, client } = await setUp(t, 'batched');
+  await Promise.all(numbers(40).map((i) => queue.add(i)));
+  await alterConfigs(client, { type: 'group', name: 'other' }, [
+    { key: 'share.auto.offset.reset', operation: 'set', value: 'earliest' },
+  ]);
+  for (const [groupId, expected] of Object.entries({ batched: 2, other: 40 })) {
+    const consumer = new ShareConsumer(client, { groupId, topics: ['batched'], acquireMode: 'batch_optimized' });
+    t.after(() => consumer.close());
+    let count = 0;
+    await single.waitFor('a fetch', async () => (count = (await consumer.poll(1_000, 2)).length) > 0);
+    assert.equal(count, expected, groupId);
+  }
+});
+
+test('a handler and getJob get the integers that were sent', async (t) => {
+  const { queue, work } = await setUp(t, 'exact');
+  const data = { orderId: 9007199254740993n, count: 2 };
+  const id = await queue.add(data);
+  await single.produce('exact', ['{"orderId":9007199254740993,"count":2}']);
+  const { jobs } = work();
+  await single.waitForQueue('exact');
+  assert.deepEqual([...jobs.map((job) => job.data), (await queue.getJob(id))?.data], [data, data, data]);
 });
 
 test('a rate-limited queue spreads a burst of jobs evenly, with and without a delay', async (t) => {

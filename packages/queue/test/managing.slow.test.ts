@@ -58,8 +58,8 @@ test('a paused queue runs no job until it is resumed', async (t) => {
   assert.deepEqual(dataOf(jobs), ['before', 'during']);
 });
 
-test('concurrent adds with one key are stored in call order, with and without ids and duplicates', async (t) => {
-  await cluster.createQueue('keyed', { partitions: 3 });
+test('an ordered queue stores concurrent adds with one key in call order, with and without ids and duplicates', async (t) => {
+  await cluster.createQueue('keyed', { partitions: 3, ordered: true });
   const queue = open(t, 'keyed');
   await open(t, 'keyed').add(-1, { key: 'k', jobId: 'old' });
   const optionsOf = (i: number) => [{ jobId: `id-${i}` }, {}, { attempts: 2 }, {}, i % 100 === 4 ? { jobId: 'old' } : {}][i % 5];

@@ -1,10 +1,10 @@
 /** Tests what a service relies on: declaring its queue through a deployment, noticing duplicates, and rescheduling a job. */
 import assert from 'node:assert/strict';
 import { after, test, type TestContext } from 'node:test';
-import { alterConfigs, declareQueue, describeConfigs, parseQueueOptions } from '@jackdaw/client';
+import { alterConfigs, declareQueue, deleteTopics, describeConfigs, findTopic, parseQueueOptions } from '@jackdaw/client';
 import { apis, queueRevisionKey } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
-import { Queue, Worker, type DeclareOptions, type QueueDifference } from '../src/index.ts';
+import { Queue, Worker, type DeclareOptions, type QueueDifference, type QueueError } from '../src/index.ts';
 
 const cluster = await startCluster();
 const client = await cluster.client();
@@ -71,26 +71,49 @@ test('a declaration does not shorten a retention that is extended between its re
     if (Object.is(args[0], apis.incrementalAlterConfigs)) await (update ??= queue.update({ retention: '90d' }));
     return await callAny(...args);
   });
-  const kept = await declareQueue(client, 'extended', { ...parseQueueOptions({ retention: '30d' }), revision: 2 });
-  assert.deepEqual(linesOf(kept as QueueDifference[]), ['retention 90d 30d unsafe']);
+  const declared = declareQueue(client, 'extended', { ...parseQueueOptions({ retention: '30d' }), revision: 2 });
+  await assert.rejects(declared, /cannot change retention from 90d to 30d/);
   await queue.create({ retention: '90d' });
 });
 
-test('unsafe changes are reported and not made, and the others are applied', async (t) => {
-  const [queue, warnings] = [open(t, 'guarded'), captureWarnings(t)];
-  const safe = { partitions: 2, ordered: true, idWindow: '1h', uniqueUntilFinished: true, retention: '14d' };
+test('a new revision with unsafe changes is rejected, changes nothing, and is not used up', async (t) => {
+  const queue = open(t, 'guarded');
+  const safe = { partitions: 2, ordered: true, idWindow: '1h', uniqueUntilFinished: true, retention: '14d', attempts: 4 };
   await queue.create(safe);
   const unsafe = { partitions: 3, ordered: false, idWindow: '1m', uniqueUntilFinished: false, retention: '1d' };
-  assert.deepEqual(linesOf(await queue.declare({ ...unsafe, deadLetterRetention: '30d', attempts: 2, revision: 1 })), [
-    'deadLetterRetention forever 30d unsafe',
-    'idWindow 1h 1m unsafe',
-    'ordered true false unsafe',
-    'partitions 2 3 unsafe',
-    'retention 14d 1d unsafe',
-    'uniqueUntilFinished true false unsafe',
-  ]);
-  await queue.create({ ...safe, deadLetterRetention: 'forever', attempts: 2 });
-  assert.match(warnings().join('\n'), /The queue guarded: retention is 14d, not 1d/);
+  await assert.rejects(
+    queue.declare({ ...unsafe, deadLetterRetention: '30d', attempts: 2, revision: 1 }),
+    (error: QueueError) => {
+      assert.equal(error.code, 'QUEUE_CONFLICT');
+      assert.deepEqual(/cannot change (.*), so no setting/.exec(error.message)?.[1]?.split(', ').toSorted(), [
+        'deadLetterRetention from forever to 30d',
+        'idWindow from 1h to 1m',
+        'ordered from true to false',
+        'partitions from 2 to 3',
+        'retention from 14d to 1d',
+        'uniqueUntilFinished from true to false',
+      ]);
+      return true;
+    },
+  );
+  await queue.create({ ...safe, deadLetterRetention: 'forever' });
+  assert.deepEqual(await queue.declare({ attempts: 2, revision: 1 }), []);
+  await queue.create({ ...safe, attempts: 2 });
+});
+
+test('a call that cannot do all of its work rejects', async (t) => {
+  await cluster.createTopic('ordinary');
+  await assert.rejects(open(t, 'ordinary').pause(), { code: 'UNKNOWN_QUEUE' });
+  const queue = open(t, 'incomplete');
+  await queue.create();
+  assert.ifError((await deleteTopics(client, ['incomplete.schedule']))[0]?.error);
+  await cluster.waitFor('the deletion', async () => (await findTopic(client, 'incomplete.schedule')) === null);
+  await assert.rejects(queue.update({ idWindow: '1h', attempts: 2 }), /lacks the topic incomplete\.schedule/);
+  await queue.create({ idWindow: '10m', attempts: 5 });
+  await Promise.all(Array.from({ length: 10_000 }, (_, i) => queue.repeat(`job-${i}`, null, { every: '100d' })));
+  assert.equal((await queue.repeating()).length, 10_000);
+  await queue.repeat('one more', null, { every: '100d' });
+  await assert.rejects(queue.repeating(), /has 10001 repeating jobs, but each partition lists at most 10000/);
 });
 
 test("a restart keeps an operator's change, and says to raise the revision", async (t) => {
@@ -126,7 +149,7 @@ test('the controller rejects a lower revision with the rest of its change, but l
   assert.ifError((await alterConfigs(client, group, lower)).error);
 });
 
-test('addIfNew is true for exactly one call with an id, and false after the job was removed', async (t) => {
+test('addIfNew is true for exactly one call with an id, and true again after the job was removed', async (t) => {
   const [queue, other] = [open(t, 'ids'), open(t, 'ids')];
   await queue.create({ partitions: 3 });
   for (const [i, options] of [{}, { delay: '1h' }, { delay: '1h', key: 'k' }].entries()) {
@@ -134,11 +157,11 @@ test('addIfNew is true for exactly one call with an id, and false after the job 
     assert.equal((await Promise.all(calls)).filter(Boolean).length, 1);
   }
   assert.equal(await queue.remove('job-0'), true);
-  assert.deepEqual([await queue.addIfNew(null, { jobId: 'job-0' }), await queue.add(null, { jobId: 'job-0' })], [false, 'job-0']);
+  assert.deepEqual([await queue.addIfNew(null, { jobId: 'job-0' }), await queue.add(null, { jobId: 'job-0' })], [true, 'job-0']);
   await assert.rejects(queue.addIfNew(null, {} as { jobId: string }), /needs a jobId/);
 });
 
-test('replace reschedules a delayed job, and a waiting one after its removal, although the id is taken', async (t) => {
+test('replace reschedules a delayed job, and a waiting one after its removal', async (t) => {
   const queue = open(t, 'moved');
   await queue.create();
   await queue.add('old', { jobId: 'delayed', delay: '1h' });

@@ -6,6 +6,7 @@
  * exact key. This also separates ids that collided in logs written by 0.3.0.
  */
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
+import { plainId } from '@jackdaw/protocol';
 
 export const replacementCharacter = '\ufffd';
 /** An exact key has the lone surrogate U+DC00 + byte for each byte. Decoded text never contains lone surrogates. */
@@ -26,8 +27,9 @@ export interface ShownId {
   readonly hex: string | null;
 }
 
-/** Describes an id for a listing, given its text or its exact key. */
-export function showId(key: string): ShownId {
+/** Describes an id for a listing, given its text, its keyed id or its exact key. */
+export function showId(indexed: string): ShownId {
+  const key = plainId(indexed);
   const isExactKey = key.charCodeAt(0) >> 8 === firstByteCode >> 8;
   if (!isExactKey && !/[\p{Cc}\p{Cf}]/u.test(key)) return { text: key, hex: null };
   const bytes = isExactKey ? Uint8Array.from(key, (character) => character.charCodeAt(0) - firstByteCode) : utf8Encode(key);

@@ -16,6 +16,9 @@ import {
   batchSizeInBytes,
   eachBatch,
   isControlBatch,
+  keyedIdBytes,
+  KeyedIds,
+  plainId,
 } from '@jackdaw/protocol';
 import { redeliveryBackoffMs, type DeliveryFailure } from './delivery-failure.ts';
 import { DeliveryRate, type DeliveryLimits } from './delivery-rate.ts';
@@ -94,6 +97,7 @@ export class SchedulePartition {
   /** Indexes the pending records that have a `deliver-id`. */
   readonly #byId = new SplitMap<string, Offset>(partOfText);
   readonly #idOf = new SplitMap<Offset, string>(rangeOf);
+  readonly #keyedIds = new KeyedIds();
   readonly #freedIds = new FreedIds();
   /** The time at which the last replayed note was written. */
   #noteTimeMs = 0;
@@ -201,13 +205,19 @@ export class SchedulePartition {
 
   /** Whether an undelivered record has this `deliver-id`. */
   isPending(id: string): boolean {
-    return this.#byId.get(id) !== undefined;
+    return this.#offsetsWith(id).length > 0;
+  }
+
+  /** Returns the undelivered records that a record with this id replaces. A plain id matches the keyed ids of all keys. */
+  #offsetsWith(id: string): Offset[] {
+    const plain = plainId(id);
+    return [id, ...(plain === id ? this.#keyedIds.of(id) : [plain])].flatMap((one) => this.#byId.get(one) ?? []);
   }
 
   /** Whether a cancellation has freed the record's id within the queue's id window. */
   hasFreedId(offset: Offset): boolean {
     const id = this.#idOf.get(offset);
-    return id !== undefined && this.#freedIds.has(id);
+    return id !== undefined && (this.#freedIds.has(id) || this.#freedIds.has(plainId(id)));
   }
 
   /** Applies complete batches in log order, skipping those before `fromOffset`. `exactIds` has the keys of their binary ids. */
@@ -421,15 +431,14 @@ export class SchedulePartition {
 
   #add({ offset, record: { dueMs, target, id, repeat }, writer }: WrittenRecord): void {
     if (id !== null) {
-      const repeating = this.repeating.get(id);
+      const repeating = this.repeating.get(plainId(id));
       if (repeating !== undefined) {
         this.overtaken.add(offset, repeating.lastOffset);
         if (repeat === undefined || !this.repeating.hasRepetition(id, repeat)) this.#endRepetition(repeating);
       }
-      const replaced = this.#byId.get(id);
-      if (dueMs < 0 && (repeating !== undefined || (replaced !== undefined && !this.#isLeaving(replaced))))
-        this.cancellations.add(offset);
-      if (replaced !== undefined) {
+      const earlier = this.#offsetsWith(id);
+      if (dueMs < 0 && (repeating !== undefined || earlier.some((one) => !this.#isLeaving(one)))) this.cancellations.add(offset);
+      for (const replaced of earlier) {
         this.#withdraw(replaced);
         this.overtaken.add(offset, replaced);
         this.#maybeSweep(1);
@@ -441,7 +450,8 @@ export class SchedulePartition {
       if (repeat !== undefined) return this.repeating.put({ offset, id, writer, target, repeat, dueMs });
       this.#byId.set(id, offset);
       this.#idOf.set(offset, id);
-      this.#idBytes += idBytes(id);
+      this.#keyedIds.add(id);
+      this.#idBytes += idBytes(id) + keyedIdBytes(id);
     }
     const name = { writer, target };
     // Consecutive records usually share a route.
@@ -714,9 +724,11 @@ export class SchedulePartition {
     const id = this.#idOf.get(offset);
     if (id === undefined) return;
     this.#idOf.delete(offset);
-    this.#idBytes -= idBytes(id);
+    this.#idBytes -= idBytes(id) + keyedIdBytes(id);
     assert(this.#idBytes >= 0, 'the memory of an id is released once', offset);
-    if (this.#byId.get(id) === offset) this.#byId.delete(id);
+    if (this.#byId.get(id) !== offset) return;
+    this.#byId.delete(id);
+    this.#keyedIds.delete(id);
   }
 }
 

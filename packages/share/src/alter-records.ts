@@ -8,7 +8,10 @@ export type RecordAction = 'retry' | 'remove';
 export interface Alteration {
   /** The number of records that have changed. */
   readonly count: number;
+  /** The removed records that had been delivered. */
   readonly removed: readonly OffsetRange[];
+  /** The removed records that had never been delivered. */
+  readonly withdrawn: readonly OffsetRange[];
   /** The states to persist, in ascending order. */
   readonly changed: readonly Run[];
 }
@@ -21,7 +24,7 @@ export function endBackoffs(waiting: WaitingRecords, range: OffsetRange): Altera
     .map(({ offset, deliveryCount, postponements }) => {
       return { ...newRecords, firstOffset: offset, lastOffset: offset, deliveryCount, postponements };
     });
-  return { count: records.length, removed: [], changed };
+  return { count: records.length, removed: [], withdrawn: [], changed };
 }
 
 export function removeRecords(runs: RecordRuns, waiting: WaitingRecords, range: OffsetRange): Alteration {
@@ -36,16 +39,19 @@ export function removeRecords(runs: RecordRuns, waiting: WaitingRecords, range: 
       return { ...archivedRecords, firstOffset, lastOffset, deliveryCount: Math.max(deliveryCount, parkedDeliveries) };
     });
   let count = parked.length;
-  const removed: OffsetRange[] = parked.map(({ offset }) => ({ firstOffset: offset, lastOffset: offset }));
+  const removed: OffsetRange[] = [];
+  const withdrawn: OffsetRange[] = [];
+  for (const { offset, deliveryCount } of parked)
+    (deliveryCount === 0 ? withdrawn : removed).push({ firstOffset: offset, lastOffset: offset });
   waiting.remove(parked);
   for (const run of available) {
     count += lengthOf(run);
-    removed.push(run);
+    (run.deliveryCount === 0 ? withdrawn : removed).push(run);
     moveTo(run, recordState.archived);
     waiting.onDone(run.firstOffset, run.lastOffset);
   }
   const ahead = { firstOffset: Math.max(range.firstOffset, runs.endOffset), lastOffset: range.lastOffset };
-  if (lengthOf(ahead) <= 0) return { count, removed, changed };
-  removed.push(ahead);
-  return { count: count + runs.archiveAhead(ahead), removed, changed: [...changed, { ...archivedRecords, ...ahead }] };
+  if (lengthOf(ahead) <= 0) return { count, removed, withdrawn, changed };
+  withdrawn.push(ahead);
+  return { count: count + runs.archiveAhead(ahead), removed, withdrawn, changed: [...changed, { ...archivedRecords, ...ahead }] };
 }

@@ -38,6 +38,8 @@ export interface SharePartitionOptions {
   readonly nowMs?: number;
   /** Whether to start remembering which records did not complete. Once that has started, it continues. */
   readonly keepsOutcomes?: () => boolean;
+  /** Whether a record that is removed before its first delivery gets the outcome `withdrawn`, instead of `removed`. */
+  readonly keepsWithdrawals?: () => boolean;
 }
 
 /** The keys of all deliverable records in a range of the log. */
@@ -85,6 +87,7 @@ export class SharePartition {
   readonly #errors = new RecordErrors();
   readonly #outcomes: JobOutcomes;
   readonly #keepsOutcomes: (() => boolean) | undefined;
+  readonly #keepsWithdrawals: (() => boolean) | undefined;
   readonly #unwrittenSkips: StateBatch[] = [];
   /**
    * The offset after the last record that was archived when its lock ended. It is reset to 0 once a later start offset is
@@ -103,6 +106,7 @@ export class SharePartition {
     const { state, settings, isOrdered = false, wallOffsetMs = () => 0, nowMs = Infinity } = options;
     this.#outcomes = new JobOutcomes(state);
     this.#keepsOutcomes = options.keepsOutcomes;
+    this.#keepsWithdrawals = options.keepsWithdrawals;
     this.#settings = settings;
     this.#stateEpoch = state.stateEpoch;
     this.#runs = new RecordRuns(state.startOffset);
@@ -546,9 +550,10 @@ export class SharePartition {
    */
   alter(action: RecordAction, range: OffsetRange): { readonly count: number; readonly write: ShareWrite | null } {
     this.#maybeStartOutcomes();
-    const { count, removed, changed } =
+    const { count, removed, withdrawn, changed } =
       action === 'retry' ? endBackoffs(this.#waiting, range) : removeRecords(this.#runs, this.#waiting, range);
     this.#outcomes.add('removed', removed);
+    this.#outcomes.add(this.#keepsWithdrawals?.() === true ? 'withdrawn' : 'removed', withdrawn);
     if (action === 'remove') for (const run of changed) this.#errors.delete(run);
     this.#moveStart();
     return { count, write: this.#toWrite(count === 0 ? [] : changed, {}) };

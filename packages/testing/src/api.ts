@@ -153,7 +153,7 @@ export interface RunningBroker {
 }
 
 export interface NewRecord {
-  /** If omitted, the partition is chosen from the key, as in Kafka's clients. */
+  /** If omitted, the partition is chosen from the key, as in Kafka's clients. In a schedule topic, a `deliver-id` chooses it. */
   readonly partition?: number;
   readonly key?: Uint8Array | string | null;
   readonly value: Uint8Array | string | null;

@@ -16,6 +16,7 @@ import {
   parseQueueOptions,
   type ConsumedRecord,
   Producer,
+  ScheduleRouter,
   throwWithHint,
   unlimited,
 } from '@jackdaw/client';
@@ -158,10 +159,13 @@ export class TestCluster implements AnyTestCluster {
 
   async produce(topic: string, records: readonly (string | NewRecord)[]): Promise<void> {
     const sent = newRecordsOf(records);
-    const producer = new Producer(await this.client());
+    const client = await this.client();
+    const producer = new Producer(client);
+    const router = new ScheduleRouter(client, producer);
     try {
-      await Promise.all(sent.map((record) => producer.send({ ...record, timestamp: record.timestamp ?? this.now(), topic })));
+      await Promise.all(sent.map((record) => router.send({ ...record, timestamp: record.timestamp ?? this.now(), topic })));
     } finally {
+      await router.flush();
       await producer.close();
     }
   }

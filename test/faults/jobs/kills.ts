@@ -91,13 +91,15 @@ async function addJobsTwice(queue: Queue, other: Queue, jobCount: number, onAdde
   const duplicates: Promise<unknown>[] = [];
   for (let first = 0; first < jobCount; first += jobsPerStep) {
     const jobs = Array.from({ length: Math.min(jobsPerStep, jobCount - first) }, (_, i) => first + i);
-    const addAll = (through: Queue) => Promise.all(jobs.map((job) => through.add(job, optionsOf(job))));
+    const addAll = (through: Queue, some: readonly number[]) => Promise.all(some.map((job) => through.add(job, optionsOf(job))));
+    // A removal can free the id, so a late duplicate would be a new job.
+    const kept = jobs.filter((job) => behaviorOf(job) !== 'is removed');
     // Every tenth step races with its duplicates.
-    const duplicate = sleep((first / jobsPerStep) % 10 === 9 ? 0 : duplicateAfterMs).then(() => addAll(other));
+    const duplicate = sleep((first / jobsPerStep) % 10 === 9 ? 0 : duplicateAfterMs).then(() => addAll(other, kept));
     // A failure is reported at the end.
     duplicate.catch(() => undefined);
     duplicates.push(duplicate);
-    await Promise.all([addAll(queue), sleep(stepMs)]);
+    await Promise.all([addAll(queue, jobs), sleep(stepMs)]);
     for (const job of jobs) onAdded(job);
   }
   await Promise.all(duplicates);

@@ -13,10 +13,11 @@ import { sleepUnlessAborted } from '../sleep.ts';
 import { createQueue, expectDone, isConfig, type QueueResource } from './create-queue.ts';
 import { isOptionKey, optionDifferenceOf, type OptionDifference } from './option-conflicts.ts';
 import { orderKey, unlimited, type Difference, type QueueOptions, type Setting } from './queue-plan.ts';
+import { QueueError } from './queue-error.ts';
 import { changesOf, checkChanges } from './update-queue.ts';
 
 export interface KeptSetting extends OptionDifference {
-  readonly reason: 'superseded' | 'unsafe' | 'unsupported' | 'already-applied';
+  readonly reason: 'superseded' | 'unsafe' | 'already-applied';
 }
 
 type Declaration = QueueOptions & { readonly revision: number };
@@ -24,7 +25,7 @@ type Declaration = QueueOptions & { readonly revision: number };
 /** After losing a race, a caller may read the old revision from a broker whose metadata is behind. */
 const maxLostRaces = 20;
 
-/** Returns the declared options that differ from the queue's settings, and were not applied. */
+/** Applies a new revision in full, or throws. For any other, returns the options that differ from the queue's settings. */
 export async function declareQueue(cluster: Cluster, name: string, declaration: Declaration): Promise<KeptSetting[]> {
   for (let lostRaces = 0; ; lostRaces++) {
     try {
@@ -43,18 +44,26 @@ async function declareOnce(cluster: Cluster, name: string, declaration: Declarat
   const { resources } = await createQueue(cluster, name, declaration, { namesOptions: true, allows });
   const isSuperseded = resources.some((resource) => revisionOf(resource) > revision);
   const kept = new Map<string, KeptSetting>();
+  const refused = new Map<string, OptionDifference>();
+  const isJackdaw = resources.every(({ settings }) => settings.some(({ key }) => key === queueRevisionKey));
   const updates = new Map<QueueResource, Difference[]>();
   for (const resource of resources) {
-    const obstacle = isSuperseded ? 'superseded' : obstacleOf(resource, revision);
-    const changes: Difference[] = [];
-    for (const change of changesOf({ ...resource, additions: [] })) {
-      const reason = !isSuperseded && isUnsafe(change) ? 'unsafe' : obstacle;
+    const isNew = !isSuperseded && revisionOf(resource) !== revision;
+    const changes = changesOf({ ...resource, additions: [] });
+    for (const change of changes) {
       const named = optionDifferenceOf(resource.role, change);
-      if (reason === null) changes.push(change);
-      else if (named !== null) kept.set(named.option, { ...named, reason });
+      if (named === null) continue;
+      const reason = isSuperseded ? 'superseded' : isUnsafe(change) ? 'unsafe' : 'already-applied';
+      if (!isNew) kept.set(named.option, { ...named, reason });
+      else if (!isJackdaw || reason === 'unsafe') refused.set(named.option, named);
     }
-    if (obstacle === null) updates.set(resource, changes);
+    if (isNew && isJackdaw)
+      updates.set(
+        resource,
+        changes.filter((change) => !isUnsafe(change)),
+      );
   }
+  if (refused.size > 0) throw refusalOf(name, [...refused.values()], isJackdaw);
   await applyAll(cluster, updates, revision);
   return [...kept.values()];
 }
@@ -85,10 +94,13 @@ function revisionOf({ actual }: QueueResource): number {
   return Number(actual.get(queueRevisionKey) ?? 0);
 }
 
-/** Returns why this revision may not change the resource, or null if it may. */
-function obstacleOf(resource: QueueResource, revision: number): KeptSetting['reason'] | null {
-  if (!resource.settings.some(({ key }) => key === queueRevisionKey)) return 'unsupported';
-  return revisionOf(resource) === revision ? 'already-applied' : null;
+function refusalOf(queue: string, differences: readonly OptionDifference[], isJackdaw: boolean): QueueError {
+  const changes = differences.map(({ option, actual, declared }) => `${option} from ${actual} to ${declared}`).join(', ');
+  const problem = `a declaration cannot change ${changes}, so no setting of queue "${queue}" was changed`;
+  if (!isJackdaw) return new QueueError('UNSUPPORTED', `on Apache Kafka, ${problem}`, { hint: 'use queue.update(options)' });
+  return new QueueError('QUEUE_CONFLICT', problem, {
+    hint: 'declare the current values, or first make the change with `jackdaw queue update` or the `jackdaw topic` commands',
+  });
 }
 
 /** Whether the change could delete jobs, free ids early or reorder jobs. */

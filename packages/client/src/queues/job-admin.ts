@@ -9,6 +9,8 @@ import { listOffsets } from '../admin/offsets.ts';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
 import { maxDecompressedBytes } from '../fetched-batches.ts';
+import type { TopicMetadata } from '../metadata.ts';
+import { withSender } from '../record-sender.ts';
 import { DeadLetterTopic } from '../redrive/dead-letter-topic.ts';
 import { allTopicIdsOf } from '../redrive/former-topics.ts';
 import { clampRanges, mergeRanges } from '../redrive/offset-ranges.ts';
@@ -22,10 +24,11 @@ import type { JobAction, JobPosition, JobQuery, JobScan, JobState, JobStore, Job
 import { NewestJobs } from './newest-jobs.ts';
 import { needsJackdaw, unknownQueue } from './queue-error.ts';
 import { QueuedJobs } from './queued-jobs.ts';
+import { ignoreDenial, mayHoldIds, releaseIds, type RemovedJob } from './release-ids.ts';
 import { ScheduledJobs } from './scheduled-jobs.ts';
 
 export interface JobAdminOptions extends Partial<PageReaderOptions> {
-  /** Produces redriven jobs, and entries of the redrive log. */
+  /** Produces redriven jobs, entries of the redrive log, and the records that release ids. */
   readonly send: SendRecord;
   /** Longer values, keys and ids are truncated. By default, none is. */
   readonly maxTextBytes?: number;
@@ -146,18 +149,13 @@ export class JobAdmin {
     const queued = await this.#openQueued({ findsBlockers: false });
     const job = await this.#findToAlter(action, id, queued);
     if (job === null) return false;
-    if (await this.#alterAt(action, job.record, queued)) {
-      // The brokers detect that a delayed job duplicates a queued one only when it is due, so the job may be in both topics.
-      const [copy] = action === 'remove' && job.state === 'delayed' ? await queued.list({ id, limit: 1 }) : [];
-      if (copy !== undefined) await queued.alter(action, copy.record);
-      return true;
-    }
+    if (await this.#alterJob(action, job, queued)) return true;
     if (job.record.topic !== this.#names.scheduleTopic || action === 'retry') return false;
     // The job came due after the lookup, so follow it to the job topic.
     const follow = async (): Promise<boolean> => {
       const moved = await this.#findUnfinished(id, queued);
       if (moved === null) return false;
-      if (await this.#alterAt(action, moved.record, queued)) return true;
+      if (await this.#alterJob(action, moved, queued)) return true;
       if (moved.record.topic !== job.record.topic) return false;
       throw new KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE, 'the job is being delivered to the job topic');
     };
@@ -166,7 +164,10 @@ export class JobAdmin {
 
   /** Like `alter`, but for exactly the job that a user has seen. */
   async alterAt(action: JobAction, record: JobPosition): Promise<boolean> {
-    return await this.#alterAt(action, record, await this.#openQueued());
+    const queued = await this.#openQueued({ findsBlockers: false });
+    const mayFreeId = action === 'remove' && record.topic !== this.#names.deadLetterTopic;
+    const [job] = mayFreeId ? ((await (await this.#open(record.topic, queued))?.list({ record, limit: 1 })) ?? []) : [];
+    return await (job === undefined ? this.#alterAt(action, record, queued) : this.#alterJob(action, job, queued));
   }
 
   /** Removes the jobs that are waiting, in their backoff or delayed, and on request the repeating and the dead ones. */
@@ -176,8 +177,13 @@ export class JobAdmin {
     await checkPurge(this.#cluster, queued.topic, dead ? 'deadLetters' : 'scheduledJobs');
     if (validateOnly) return none;
     // Follow the direction in which jobs move, so that one that comes due meanwhile is removed from the job topic.
-    const scheduled = await (await this.#openScheduled())?.purge(repeating);
+    const store = await this.#openScheduled();
+    const holdsIds = store !== null && (await mayHoldIds(this.#cluster, store.topic));
+    const release = (jobs: RemovedJob[]): Promise<void> => (holdsIds ? this.#releaseIds(store.topic, jobs) : Promise.resolve());
+    const scheduled = await store?.purge(repeating, release);
+    const unstarted = holdsIds ? await queued.listUnstarted() : [];
     const waiting = await queued.purge();
+    await release(unstarted).catch(ignoreDenial);
     const discarded = dead ? await this.#changeDeadLetters((store) => store.purge()) : 0;
     return { ...none, ...scheduled, waiting, dead: discarded ?? 0 };
   }
@@ -258,6 +264,30 @@ export class JobAdmin {
     });
   }
 
+  async #alterJob(action: JobAction, job: QueueJob, queued: QueuedJobs): Promise<boolean> {
+    if (!(await this.#alterAt(action, job.record, queued))) return false;
+    if (action === 'retry') return true;
+    const { id, key, state, attempts, record } = job;
+    if (state === 'delayed') {
+      // The brokers detect that a delayed job duplicates a queued one only when it is due, so the job may be in both topics.
+      const copies = await queued.list({ id, limit: queued.isOrdered ? maxListedJobs : 1 });
+      const copy = copies.find((one) => !queued.isOrdered || one.key === key);
+      if (copy !== undefined) await queued.alter(action, copy.record);
+      await this.#freeId({ id, key, partition: record.partition });
+    } else if (state === 'waiting' && attempts === 0) await this.#freeId({ id, key }).catch(ignoreDenial);
+    return true;
+  }
+
+  async #freeId(job: RemovedJob): Promise<void> {
+    const topic = await findTopic(this.#cluster, this.#names.scheduleTopic);
+    if (topic !== null && (await mayHoldIds(this.#cluster, topic))) await releaseIds(topic, [job], this.#options.send);
+  }
+
+  /** Uses a producer of its own, because the caller's may send each record in a request of its own. */
+  async #releaseIds(topic: TopicMetadata, jobs: readonly RemovedJob[]): Promise<void> {
+    if (jobs.length > 0) await withSender(this.#cluster, (send) => releaseIds(topic, jobs, send));
+  }
+
   async #alterAt(action: JobAction, record: JobPosition, queued: QueuedJobs): Promise<boolean> {
     if (record.topic === this.#names.deadLetterTopic) {
       return (await this.#changeDeadLetters((store) => alterDeadJob(store, action, record))) ?? false;
@@ -305,7 +335,7 @@ export class JobAdmin {
     const isOrdered = await this.#cluster.retrying(describe, { what: `describe queue ${topic}` });
     const initializeGroup = (): Promise<void> =>
       (this.#initializing ??= joinBriefly(this.#cluster, this.#names).finally(() => (this.#initializing = undefined)));
-    return new QueuedJobs({ ...source, findsBlockers: isOrdered && findsBlockers, initializeGroup });
+    return new QueuedJobs({ ...source, isOrdered, findsBlockers: isOrdered && findsBlockers, initializeGroup });
   }
 
   async #openScheduled(): Promise<ScheduledJobs | null> {

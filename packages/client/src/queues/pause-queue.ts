@@ -4,6 +4,7 @@ import { alterConfigs } from '../admin/configs.ts';
 import { isJackdawCluster } from '../admin/features.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import type { Cluster } from '../cluster.ts';
+import { findQueues } from './find-queues.ts';
 import { needsJackdaw, unknownQueue } from './queue-error.ts';
 import { pausedKey } from './queue-plan.ts';
 
@@ -14,6 +15,7 @@ export async function setQueuePaused(cluster: Cluster, name: string, isPaused: b
   if (!(await cluster.retrying(() => isJackdawCluster(cluster), { what: 'describe the features' }))) {
     throw needsJackdaw(isPaused ? 'pausing a queue' : 'resuming a queue');
   }
+  if ((await findQueues(cluster, [name]))[0] === false) throw unknownQueue(name);
   const { error } = await alterConfigs(cluster, { type: 'group', name: groupId }, [
     isPaused ? { key: pausedKey, operation: 'set', value: 'true' } : { key: pausedKey, operation: 'delete', value: null },
   ]);

@@ -192,6 +192,7 @@ function groupSettings(deadLetterTopic: string, options: QueueOptions, context: 
   if (options.attempts === 1 && !isJackdaw) throw needsJackdaw('a queue with one attempt');
   const ifChosen = (key: string, value: number | undefined): Setting[] => (value === undefined ? [] : [required(key, value)]);
   const isBackoffChosen = options.backoffMs !== undefined || options.maxBackoffMs !== undefined;
+  if ((options.backoffMs ?? options.maxBackoffMs ?? 0) > 0 && !isJackdaw) throw needsJackdaw('a backoff');
   const backoff = [
     (isBackoffChosen ? required : preferred)('share.release.backoff.mode', options.backoffMs === 0 ? 'off' : 'exponential'),
     ...ifChosen('share.release.backoff.ms', options.backoffMs),

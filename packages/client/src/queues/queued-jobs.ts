@@ -38,6 +38,7 @@ interface StatusRange extends OffsetRange {
 }
 
 export interface QueuedJobsOptions extends JobTopic {
+  readonly isOrdered: boolean;
   /** Whether to find the job that each waiting job waits for. */
   readonly findsBlockers: boolean;
   /** Makes the coordinator create the group's state. */
@@ -57,6 +58,10 @@ export class QueuedJobs implements JobStore {
 
   get topic(): TopicMetadata {
     return this.#options.topic;
+  }
+
+  get isOrdered(): boolean {
+    return this.#options.isOrdered;
   }
 
   /** Returns the oldest jobs first. */
@@ -119,6 +124,19 @@ export class QueuedJobs implements JobStore {
       throw new KafkaError(ErrorCode.INVALID_RECORD_STATE, message);
     }
     return count > 0;
+  }
+
+  /** Returns the waiting jobs that have a `jobId` and have never run. */
+  async listUnstarted(): Promise<Pick<QueueJob, 'id' | 'key'>[]> {
+    const jobs: Pick<QueueJob, 'id' | 'key'>[] = [];
+    for (const { partition } of this.#options.topic.partitions) {
+      for await (const [record, { attempts }] of this.#scan(partition, { from: 0, to: Infinity }, 'waiting', () => true)) {
+        if (attempts !== 0 || !record.headers.some(({ key }) => key === dedupIdHeader)) continue;
+        const { id, key } = toJob(this.#options, partition, { ...record, value: null }, 'waiting');
+        jobs.push({ id, key });
+      }
+    }
+    return jobs;
   }
 
   /** Removes the jobs that are not running, and returns their number. */
@@ -302,7 +320,13 @@ function statusOf(range: DescribeShareRecordsResponse['ranges'][number]): Status
   const state = range.isDying ? 'dead' : (shareRecordStates[range.state] ?? 'waiting');
   if (state !== 'finished') return { state, outcome: null, attempts, nextRunMs: dueMs < 0 ? null : dueMs, error };
   const outcome = shareRecordOutcomes[range.outcome] ?? 'unknown';
-  return { state, outcome: outcome === 'failed' ? 'discarded' : outcome, attempts: null, nextRunMs: null, error };
+  return {
+    state,
+    outcome: outcome === 'failed' ? 'discarded' : outcome === 'withdrawn' ? 'removed' : outcome,
+    attempts: null,
+    nextRunMs: null,
+    error,
+  };
 }
 
 /** The dead-letter topic has the dead jobs. A failed job is not listed as finished, because it may be dead or redriven. */

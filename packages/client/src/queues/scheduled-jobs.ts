@@ -10,10 +10,13 @@ import {
   type ScheduledRecord,
 } from '../admin/schedules.ts';
 import type { Cluster } from '../cluster.ts';
+import { KafkaError } from '../errors.ts';
+import type { TopicMetadata } from '../metadata.ts';
 import { clampRanges, mergeRanges, type OffsetRange } from '../redrive/offset-ranges.ts';
 import type { PageRecord } from '../redrive/page-reader.ts';
 import { filterOf, matches, offsetsToSearch, partitionsToSearch, readRanges, toJob } from './job-store.ts';
 import type { JobAction, JobPosition, JobQuery, JobScan, JobStore, JobTopic, QueueJob } from './job-store.ts';
+import type { RemovedJob } from './release-ids.ts';
 
 const offsetsPerRequest = 5_000;
 
@@ -26,6 +29,10 @@ export class ScheduledJobs implements JobStore {
     this.#source = source;
     this.#cluster = source.reader.cluster;
     this.#topic = source.topic.name;
+  }
+
+  get topic(): TopicMetadata {
+    return this.#source.topic;
   }
 
   /** Returns the jobs in the order of their due times. */
@@ -56,21 +63,32 @@ export class ScheduledJobs implements JobStore {
     throw error;
   }
 
-  /** Removes the jobs that were added before the call, and returns their numbers. */
-  async purge(includesRepeating: boolean): Promise<Record<'delayed' | 'repeating', number>> {
+  /**
+   * Removes the jobs that were added before the call, and returns their numbers. It waits for those that are being delivered, so
+   * that the caller can remove them from the job topic.
+   */
+  async purge(
+    includesRepeating: boolean,
+    onRemoved: (jobs: RemovedJob[]) => Promise<void>,
+  ): Promise<Record<'delayed' | 'repeating', number>> {
     const counts = { delayed: 0, repeating: 0 };
+    const drop = async (partition: number, offsets: number[]): Promise<void> => {
+      const records = (await this.#pendingAmong(partition, offsets)).filter(({ repeat }) => includesRepeating || repeat === null);
+      const outcomes = await alterScheduledRecords(this.#cluster, { action: 'drop', topic: this.#topic, records });
+      const dropped = records.filter((_, index) => outcomes[index]?.error === undefined);
+      for (const { repeat } of dropped) counts[repeat === null ? 'delayed' : 'repeating']++;
+      await onRemoved(
+        dropped.flatMap(({ deliverId: id, repeat }) => (id === null || repeat !== null ? [] : { id, key: null, partition })),
+      );
+      for (const { error } of outcomes) if (error !== undefined && error.code !== ErrorCode.INVALID_RECORD_STATE) throw error;
+      if (dropped.length < records.length)
+        throw new KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE, 'some jobs are being delivered to the job topic');
+    };
     for (const { partition } of this.#source.topic.partitions) {
       const { from, to } = boundsOf(await this.#pendingRanges(partition));
       for (let first = from; first < to; first += offsetsPerRequest) {
         const offsets = Array.from({ length: Math.min(offsetsPerRequest, to - first) }, (_, i) => first + i);
-        const records = (await this.#pendingAmong(partition, offsets)).filter(
-          ({ repeat }) => includesRepeating || repeat === null,
-        );
-        const outcomes = await alterScheduledRecords(this.#cluster, { action: 'drop', topic: this.#topic, records });
-        for (const [index, { error }] of outcomes.entries()) {
-          if (error === undefined) counts[records[index]?.repeat === null ? 'delayed' : 'repeating']++;
-          else if (error.code !== ErrorCode.INVALID_RECORD_STATE) throw error;
-        }
+        await this.#cluster.retrying(() => drop(partition, offsets), { what: `purge ${this.#topic}-${partition}` });
       }
     }
     return counts;

@@ -6,6 +6,7 @@ import { findTopic } from '../admin/find-topic.ts';
 import type { Cluster } from '../cluster.ts';
 import { checkBackoff, expectDone, inspectQueue, isConfig, type QueueResource } from './create-queue.ts';
 import { findQueues } from './find-queues.ts';
+import { isOptionKey } from './option-conflicts.ts';
 import { QueueError, unknownQueue } from './queue-error.ts';
 import { checkIdWindow, type Difference, type QueueOptions } from './queue-plan.ts';
 
@@ -26,9 +27,17 @@ export async function updateQueue(
 ): Promise<SettingChange[]> {
   const { topic } = queueNames(queue);
   if ((await findTopic(cluster, topic)) === null) throw unknownQueue(queue);
-  const resources = (await inspectQueue(cluster, queue, options)).resources.filter(({ exists }) => exists);
+  const { resources } = await inspectQueue(cluster, queue, options);
   if ((await findQueues(cluster, [queue]))[0] !== true) throw unknownQueue(queue);
-  const changed = resources.filter((resource) => changesOf(resource).length > 0);
+  const missing = resources.find(
+    ({ exists, settings }) => !exists && settings.some(({ key, isRequired }) => isRequired && isOptionKey(key)),
+  );
+  if (missing !== undefined) {
+    throw new QueueError('QUEUE_CONFLICT', `queue "${queue}" lacks the ${missing.type} ${missing.name}; nothing was changed`, {
+      hint: `add it with \`jackdaw queue create ${queue}\`, and update the queue again`,
+    });
+  }
+  const changed = resources.filter((resource) => resource.exists && changesOf(resource).length > 0);
   for (const resource of changed) checkChanges(resource, changesOf(resource));
   const apply = async (resource: QueueResource, validateOnly: boolean): Promise<void> => {
     const changes = changesOf(resource).map(({ key, value }) => ({ key, value, operation: 'set' }) as const);

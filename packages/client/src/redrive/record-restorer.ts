@@ -5,12 +5,14 @@
  * A share group's record returns to its partition. A retry topic's goes to `jackdaw.retry.to` and a schedule topic's to
  * `deliver-to`, both without a further delay.
  */
-import { apis, queueNames } from '@jackdaw/protocol';
+import { apis, dedupIdHeader, queueNames } from '@jackdaw/protocol';
 import { describeConfigs } from '../admin/configs.ts';
+import { describeIds, type IdRules } from '../admin/describe-ids.ts';
 import { isJackdawCluster } from '../admin/features.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
+import { partitionForKey } from '../murmur2.ts';
 import { partitionKey, type ProducerRecord } from '../records.ts';
 import { headersToRedrive, headerText, isTopicName, redrivenIdHeaders, type DeadLetter } from './dead-letter.ts';
 import { allTopicIdsOf } from './former-topics.ts';
@@ -38,6 +40,7 @@ export class RecordRestorer {
   #page: { readonly key: string; readonly from: number; readonly to: number; readonly records: readonly PageRecord[] } | null =
     null;
   readonly #redriveChecks = new Map<string, Promise<boolean>>();
+  readonly #idRules = new Map<string, Promise<IdRules>>();
   #isJackdaw: Promise<boolean> | undefined;
 
   constructor(reader: PageReader) {
@@ -69,11 +72,27 @@ export class RecordRestorer {
       }));
       const record = { topic, key: copyOf(key), value: copyOf(value), headers: kept };
       const keepsPartition = letter.kind === 'share' && partition < target.partitions.length;
-      return { kind: 'restored', record: keepsPartition ? { ...record, partition } : record, lacksHeaders: isGone };
+      const chosen = keepsPartition ? partition : hasIds ? await this.#partitionOfId(target, key, headers) : undefined;
+      return { kind: 'restored', record: chosen === undefined ? record : { ...record, partition: chosen }, lacksHeaders: isGone };
     } catch (error) {
       if (error instanceof KafkaError) return failed(error.message);
       throw error;
     }
+  }
+
+  /** Returns the partition of a job whose id selects it. */
+  async #partitionOfId(
+    { name, partitions }: TopicMetadata,
+    key: Uint8Array | null,
+    headers: PageRecord['headers'],
+  ): Promise<number | undefined> {
+    const id = headers.findLast((header) => header.key === dedupIdHeader)?.value ?? null;
+    if (id === null) return undefined;
+    const { cluster } = this.#reader;
+    const describe = (): Promise<IdRules> =>
+      cluster.retrying(() => describeIds(cluster, name), { what: `check the ids of ${name}` });
+    const isById = key === null || (await cached(this.#idRules, name, describe)).jobIdScope === 'queue';
+    return isById ? partitionForKey(id, partitions.length) : undefined;
   }
 
   #supportsMarkers(): Promise<boolean> {

@@ -25,8 +25,11 @@ const alterKey = 20_085;
 
 /** A state's wire value is its index. Brokers never report `dead`. */
 export const shareRecordStates = ['waiting', 'running', 'backoff', 'dead', 'finished'] as const;
-/** How a finished record has ended. A `failed` one was rejected, or had no attempts left. The wire value is the index. */
-export const shareRecordOutcomes = ['unknown', 'completed', 'removed', 'failed'] as const;
+/**
+ * How a finished record has ended. A `failed` one was rejected, or had no attempts left. A `withdrawn` one was removed before its
+ * first delivery, and is reported to clients as `removed`. The wire value is the index.
+ */
+export const shareRecordOutcomes = ['unknown', 'completed', 'removed', 'failed', 'withdrawn'] as const;
 export type ShareRecordOutcome = (typeof shareRecordOutcomes)[number];
 /** What a client removes from a queue along with a range of its jobs. Each value includes the previous ones. */
 export const purgeScopes = { scheduledJobs: 0, deadLetters: 1, wholeQueue: 2 } as const;

@@ -11,6 +11,7 @@ import type { LoopLoad } from '../../runtime/platform/loop-watch.ts';
 import type { Appender } from '../../core/append/appender.ts';
 import type { BackupService } from '../../features/backup/backup-service.ts';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
+import type { DedupService } from '../../features/dedup/dedup-service.ts';
 import type { BrokerFeature } from '../../features/host/broker-feature.ts';
 import type { TopicRestrictions } from '../../features/host/feature-host.ts';
 import type { PatternScheduler } from '../../runtime/time/pattern-scheduler.ts';
@@ -85,7 +86,7 @@ export type BrokerFeatures = {
   /** Keeps retention from deleting a queue's unfinished jobs. */
   readonly unfinishedJobs: UnfinishedJobs;
   /** Rejects records that repeat an id. */
-  readonly dedup: BrokerFeature;
+  readonly dedup: DedupService;
   /** Delivers scheduled records when they are due. */
   readonly schedules: ScheduleService;
   /** Keeps the metrics that clients push. */

@@ -1,5 +1,6 @@
 /** The parts of the broker that deduplication needs. */
 import type { Clock, Limits, Offset, Timers } from '@jackdaw/base';
+import type { JobIdScope } from '@jackdaw/protocol';
 import type { Partition } from '../../core/replica/partition.ts';
 import type { TopicConfigs } from '../../core/replica/topic-configs.ts';
 import type { RecordCopier } from '../delivery/record-copier.ts';
@@ -10,12 +11,15 @@ export interface JobProgress {
   readonly startOffset: Offset;
   /** True if the job has completed, was removed or is a dead letter. */
   isFinished(offset: Offset): boolean;
+  /** True if the job was removed before its first attempt, which frees its id. */
+  isWithdrawn(offset: Offset): boolean;
 }
 
 export interface QueueProgress {
   isQueue(topicName: string): boolean;
   /** Whether the topic is marked as a job topic, or sets an id window, even one of 0. */
   hasQueueConfigs(topicName: string): boolean;
+  idScopeOf(topicName: string): JobIdScope;
   /** Returns null unless the progress is in memory, as it is while workers are connected. */
   loadedProgressOf(replica: Partition): JobProgress | null;
   /** Resolves to null while the share coordinator is unavailable. */

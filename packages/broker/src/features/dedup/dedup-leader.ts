@@ -2,7 +2,8 @@
  * Deduplicates the batches of one partition while this broker leads it in one epoch. The ids are loaded from the log when
  * the first batch with an id arrives, so a partition without ids costs neither reads nor memory.
  *
- * An id is taken for the window after its record was stored. A queue can also hold it until its job has finished.
+ * An id is taken for the window after its record was stored. A queue can also hold it until its job has finished, and
+ * frees it early if the job is removed before its first attempt.
  */
 import { errorMessageOf, limitTable, type Offset, type Quota, type Timer } from '@jackdaw/base';
 import {
@@ -21,8 +22,8 @@ import type { Leadership, LeaderTask } from '../host/leader-tasks.ts';
 import type { DedupBroker, JobProgress } from './dedup-broker.ts';
 import { HeldIds } from './held-ids.ts';
 import { bytesOfId, IdIndex } from './id-index.ts';
-import { loadIds } from './load-ids.ts';
-import { maxIdBytes, type RecordId } from './record-ids.ts';
+import { findWindowStart, loadIds } from './load-ids.ts';
+import { eachRecordId, maxIdBytes, type Keying, type RecordId } from './record-ids.ts';
 import { RetryIds, retryWindowMs } from './retry-ids.ts';
 
 type LoadState =
@@ -53,6 +54,9 @@ export class DedupLeader implements LeaderTask {
   readonly #broker: DedupBroker;
   readonly #windowMs: number;
   readonly #isUntilFinished: boolean;
+  readonly #keying: Keying;
+  /** Whether removing a job can free its id. A load then needs the workers' progress. */
+  readonly #freesIds: boolean;
   readonly #memory: Quota;
   /** Memory is charged to the topic, because the log does not say which user wrote an id. */
   readonly #owner: string;
@@ -66,6 +70,8 @@ export class DedupLeader implements LeaderTask {
   /** What the next sweep uses if no worker is connected. */
   #idleProgress: JobProgress | null = null;
   #idleSweepAtMs = 0;
+  /** Set if jobs are removed during a load, which may have indexed their ids already. */
+  #isLoadOutdated = false;
   #chargedBytes = 0;
   #state: LoadState = { kind: 'unloaded' };
   /** The batch that was accepted last. A later check or the log may have rejected it, so it is indexed afterwards. */
@@ -81,7 +87,43 @@ export class DedupLeader implements LeaderTask {
     this.#broker = broker;
     this.#memory = memory;
     this.#owner = `topic ${leadership.replica.topicName}`;
-    this.#index = new IdIndex(windowMs);
+    const scope = broker.queues.idScopeOf(leadership.replica.topicName);
+    const isSchedule = broker.topicConfigs.scheduledOf(leadership.replica.topicName) !== null;
+    this.#keying = scope !== 'key' ? 'none' : isSchedule ? 'allButCancellations' : 'all';
+    this.#freesIds = !isSchedule && windowMs > 0 && (scope === 'queue' || scope === 'key');
+    this.#index = this.#newIndex();
+  }
+
+  /** `records` are the uncompressed records of a valid batch. */
+  idsOf(records: Uint8Array): Generator<RecordId, void> {
+    return eachRecordId(records, this.#keying);
+  }
+
+  /** Frees the id of a job that has just been removed, unless the job has had an attempt. */
+  async onJobRemoved(offset: Offset): Promise<void> {
+    if (!this.#freesIds) return;
+    const progress = this.#broker.queues.loadedProgressOf(this.#leadership.replica);
+    if (this.#state.kind !== 'loaded' || progress === null) return this.reload();
+    if (!progress.isWithdrawn(offset)) return;
+    this.#indexLastAccepted();
+    const index = this.#index;
+    await loadIds(this.#leadership, this.#broker, {
+      fromOffset: offset,
+      endOffset: offset + 1,
+      readIds: (records) => this.idsOf(records),
+      onId: ({ id, batchIndex, marker }, _storedMs, baseOffset) => {
+        if (id !== null && baseOffset + batchIndex === offset && marker !== idMarkers.redriven) index.release(id);
+      },
+      shouldContinue: () => !this.#isOver,
+    }).catch(() => this.reload());
+    if (!this.#isOver) this.#charge(0);
+  }
+
+  /** Makes the next batch with an id load the ids again, without those of the jobs that have been removed. */
+  reload(): void {
+    if (!this.#freesIds) return;
+    if (this.#state.kind === 'loading') this.#isLoadOutdated = true;
+    else this.#state = { kind: 'unloaded' };
   }
 
   /** Frees those of a batch's ids whose jobs have finished. In a queue's job topic, it precedes `check`. */
@@ -187,7 +229,7 @@ export class DedupLeader implements LeaderTask {
     ) {
       this.#clear();
       this.#hasLoadedHeld = this.#holdsIds;
-      const isEmpty = bounds.logEndOffset === bounds.localLogStartOffset;
+      const isEmpty = bounds.logEndOffset === bounds.logStartOffset;
       this.#state = { kind: isEmpty ? 'loaded' : 'loading' };
       if (!isEmpty) void this.#load();
     }
@@ -199,15 +241,20 @@ export class DedupLeader implements LeaderTask {
     const { clock, limits, onError } = this.#broker;
     const { name, topicName } = this.#leadership.replica;
     let rejection: CheckResult | null = null;
+    const { replica } = this.#leadership;
+    const { logEndOffset: endOffset } = replica.bounds;
+    this.#isLoadOutdated = false;
     try {
-      const progress = this.#holdsIds ? await this.#broker.queues.progressOf(this.#leadership.replica) : undefined;
-      if (progress === null) {
+      const progress = this.#holdsIds || this.#freesIds ? await this.#broker.queues.progressOf(replica) : undefined;
+      const windowStart = await findWindowStart(this.#leadership, clock.wallMs() - Math.max(this.#windowMs, retryWindowMs));
+      if (progress === null || windowStart === null) {
         this.#state = { kind: 'unloaded' };
         return;
       }
       await loadIds(this.#leadership, this.#broker, {
-        sinceMs: clock.wallMs() - Math.max(this.#windowMs, retryWindowMs),
-        fromOffset: progress?.startOffset ?? Infinity,
+        fromOffset: Math.min(windowStart, this.#hasLoadedHeld ? (progress?.startOffset ?? Infinity) : Infinity),
+        endOffset,
+        readIds: (records) => this.idsOf(records),
         onId: (id, storedMs, baseOffset) => this.#apply(id, storedMs, baseOffset, progress),
         shouldContinue: () => {
           if (this.#isOver) return false;
@@ -225,8 +272,8 @@ export class DedupLeader implements LeaderTask {
       rejection = rejected(ErrorCode.LEADER_NOT_AVAILABLE, `cannot load the deduplication ids: ${errorMessageOf(error)}`);
     }
     if (rejection !== null) this.#clear();
-    this.#state =
-      rejection === null ? { kind: 'loaded' } : { kind: 'failed', rejection, retryAtMs: clock.monotonicMs() + reloadBackoffMs };
+    const kind = this.#isLoadOutdated ? 'unloaded' : 'loaded';
+    this.#state = rejection === null ? { kind } : { kind: 'failed', rejection, retryAtMs: clock.monotonicMs() + reloadBackoffMs };
   }
 
   #indexLastAccepted(): void {
@@ -241,7 +288,7 @@ export class DedupLeader implements LeaderTask {
   #apply({ id, isRelease, batchIndex, marker }: RecordId, storedMs: number, baseOffset: Offset, progress?: JobProgress): void {
     if (id === null) return;
     if (isRelease) {
-      this.#index.delete(id);
+      this.#index.release(id);
       return this.#held.delete(id);
     }
     // A load can read far more than the window. The index rounds times up to seconds.
@@ -252,8 +299,11 @@ export class DedupLeader implements LeaderTask {
       return;
     }
     const isInWindow = this.#windowMs > 0 && ageMs <= this.#windowMs;
-    if (isInWindow && marker !== idMarkers.redriven && !id.startsWith(overlapIdPrefix)) this.#index.add(id, storedMs);
     const offset = baseOffset + batchIndex;
+    if (isInWindow && marker !== idMarkers.redriven && !id.startsWith(overlapIdPrefix)) {
+      if (progress?.isWithdrawn(offset) === true) this.#index.release(id);
+      else this.#index.add(id, storedMs);
+    }
     if (this.#holdsIds && this.#mustHold(id) && progress?.isFinished(offset) !== true) this.#held.add(id, offset);
   }
 
@@ -290,10 +340,14 @@ export class DedupLeader implements LeaderTask {
     );
   }
 
+  #newIndex(): IdIndex {
+    return new IdIndex(this.#windowMs, this.#keying === 'allButCancellations');
+  }
+
   #clear(): void {
     this.#held = new HeldIds();
     this.#retries = new RetryIds();
-    this.#index = new IdIndex(this.#windowMs);
+    this.#index = this.#newIndex();
     this.#lastAccepted = null;
     this.#charge(0);
   }

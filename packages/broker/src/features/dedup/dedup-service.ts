@@ -54,10 +54,15 @@ export class DedupService implements BrokerFeature {
     if (this.#settingsKeyOf(topicName, config) === null) return null;
     if (origin === 'client' && !config.dedupsUntilFinished) {
       // Without a window, only the ids of redriven dead letters count.
-      const idsOf = config.dedupWindowMs > 0 ? eachRecordId : eachRetryId;
-      return { kind: 'sync', run: (batch) => this.#check(batch, undefined, idsOf) };
+      const checksAll = config.dedupWindowMs > 0;
+      return { kind: 'sync', run: (batch) => this.#check(batch, undefined, checksAll) };
     }
     return { kind: 'async', run: (batch) => this.#lookUpJobs(batch) };
+  }
+
+  /** The scope of a queue's ids also depends on its group's config, and on the feature level. */
+  onMetadata(): void {
+    this.leaderTasks.refreshRunning();
   }
 
   /** Finds out which of the batch's ids belong to unfinished jobs, and then continues with the usual check. */
@@ -67,13 +72,13 @@ export class DedupService implements BrokerFeature {
     const leader = this.leaderTasks.get(replica);
     let pendingIds: ReadonlySet<string> | undefined;
     if (queues.isQueue(topicName)) {
-      const result = (await leader?.freeFinished(readIds(batch))) ?? notReady;
+      const result = (await leader?.freeFinished(readIds(batch, leader))) ?? notReady;
       if (result.kind === 'rejected') return result;
     } else if (origin.kind === 'broker') {
       // Dead letters keep the ids of their originals, and are never duplicates.
       return accepted;
     } else if (topicConfigs.scheduledOf(topicName) !== null) {
-      const ids = readIds(batch).flatMap(({ id, isRelease }) =>
+      const ids = readIds(batch, leader).flatMap(({ id, isRelease }) =>
         id === null || isRelease ? [] : Buffer.from(id, 'latin1').toString(),
       );
       const found = ids.length === 0 ? [] : await findPendingIds(replica, ids);
@@ -85,24 +90,29 @@ export class DedupService implements BrokerFeature {
     return { kind: 'accepted', finish };
   }
 
-  #check(batch: ValidatedBatch, pendingIds?: ReadonlySet<string>, idsOf = eachRecordId): CheckResult {
+  #check(batch: ValidatedBatch, pendingIds?: ReadonlySet<string>, checksAll = true): CheckResult {
     const { config, work, replica, valid } = batch;
+    const leader = this.leaderTasks.get(replica);
     const records = uncompressedRecords(batch.records, work, { maxDecompressedBytes: config.maxDecompressedMessageBytes });
-    if (idsOf(records).next().done === true) return accepted;
+    const idsOf = (): Generator<RecordId, void> =>
+      checksAll ? (leader?.idsOf(records) ?? eachRecordId(records)) : eachRetryId(records);
+    if (idsOf().next().done === true) return accepted;
     if (isTransactionalBatch(valid.batches, 0)) {
       const message = `${dedupIdHeader} cannot be used in a transaction, whose abort would lose the duplicates too`;
       return rejected(ErrorCode.INVALID_RECORD, message);
     }
     if (isOutOfSequence(batch)) return accepted;
     work.addCost(valid.recordsCount * idCostBytes);
-    return this.leaderTasks.get(replica)?.check(idsOf(records), batch, pendingIds) ?? notReady;
+    return leader?.check(idsOf(), batch, pendingIds) ?? notReady;
   }
 
   /** Returns null if the topic does not deduplicate. A mirrored topic accepts no records from clients. */
   #settingsKeyOf(topicName: string, { dedupWindowMs, dedupsUntilFinished, mirrored }: TopicConfig): string | null {
     // A queue whose window is set to 0 still checks the ids of redriven jobs, and of repeating jobs that must not overlap.
     const hasIds = dedupWindowMs > 0 || dedupsUntilFinished || this.#broker.queues.hasQueueConfigs(topicName);
-    return hasIds && mirrored === null ? `${dedupWindowMs} ${dedupsUntilFinished}` : null;
+    return hasIds && mirrored === null
+      ? `${dedupWindowMs} ${dedupsUntilFinished} ${this.#broker.queues.idScopeOf(topicName)}`
+      : null;
   }
 }
 
@@ -111,11 +121,11 @@ function* eachRetryId(records: Uint8Array): Generator<RecordId, void> {
 }
 
 /** Reads the ids of a batch that is not validated yet. The later checks reject one that is unreadable or has too many. */
-function readIds({ records, work, config }: DeferredBatch): RecordId[] {
+function readIds({ records, work, config }: DeferredBatch, leader: DedupLeader | null): RecordId[] {
   const limits = { maxDecompressedBytes: config.maxDecompressedMessageBytes };
   const ids: RecordId[] = [];
   try {
-    for (const id of eachRecordId(uncompressedRecords(records, work, limits))) {
+    for (const id of leader?.idsOf(uncompressedRecords(records, work, limits)) ?? []) {
       if (ids.push(id) > limitTable.dedupIdsPerBatch.value) break;
     }
   } catch (error) {

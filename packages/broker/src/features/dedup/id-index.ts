@@ -1,5 +1,6 @@
 /** The ids that a partition has accepted, each with the time at which it was stored. */
 import { javaStringHash, SplitMap } from '@jackdaw/base';
+import { keyedIdBytes, KeyedIds } from '@jackdaw/protocol';
 
 /** Few shards, because a broker has an index for each partition, and most are small. */
 const shardCount = 16;
@@ -16,8 +17,11 @@ export class IdIndex {
   readonly #windowMs: number;
   /** Times are in seconds, because V8 stores those without boxing. */
   readonly #storedSeconds = new SplitMap<string, number>(shardOf);
+  readonly #keyedIds: KeyedIds | null;
 
-  constructor(windowMs: number) {
+  /** With `releasesAllKeys`, releasing a plain id also releases its keyed ids. */
+  constructor(windowMs: number, releasesAllKeys = false) {
+    this.#keyedIds = releasesAllKeys ? new KeyedIds() : null;
     this.#windowMs = windowMs;
   }
 
@@ -27,13 +31,25 @@ export class IdIndex {
   }
 
   add(id: string, storedMs: number): void {
-    this.delete(id);
+    this.#delete(id);
     this.#storedSeconds.set(id, Math.ceil(storedMs / 1_000));
-    this.bytes += bytesOfId(id);
+    this.#keyedIds?.add(id);
+    this.bytes += this.#bytesOf(id);
   }
 
-  delete(id: string): void {
-    if (this.#storedSeconds.delete(id)) this.bytes -= bytesOfId(id);
+  release(id: string): void {
+    this.#delete(id);
+    for (const keyed of this.#keyedIds?.of(id) ?? []) this.#delete(keyed);
+  }
+
+  #delete(id: string): void {
+    if (!this.#storedSeconds.delete(id)) return;
+    this.#keyedIds?.delete(id);
+    this.bytes -= this.#bytesOf(id);
+  }
+
+  #bytesOf(id: string): number {
+    return bytesOfId(id) + (this.#keyedIds === null ? 0 : keyedIdBytes(id));
   }
 
   /** Frees up to `maxCount` expired ids. Returns true if more may be left. */
@@ -43,7 +59,7 @@ export class IdIndex {
       for (const [id, storedSeconds] of shard) {
         if (!this.#isExpired(storedSeconds, nowMs)) break;
         if (count++ === maxCount) return true;
-        this.delete(id);
+        this.#delete(id);
       }
     }
     return false;

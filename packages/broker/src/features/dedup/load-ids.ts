@@ -1,4 +1,4 @@
-/** Reads the ids of the current window, and of unfinished jobs, from a partition's local log. */
+/** Reads the ids of the current window, and of unfinished jobs, from a partition's log, including its tiered part. */
 import type { Offset } from '@jackdaw/base';
 import {
   batchBaseOffset,
@@ -10,16 +10,17 @@ import {
   isError,
   isTransactionalBatch,
 } from '@jackdaw/protocol';
+import { readBothTiers } from '../../core/fetch/both-tiers.ts';
 import type { Leadership } from '../host/leader-tasks.ts';
 import type { DedupBroker } from './dedup-broker.ts';
-import { eachRecordId, type RecordId } from './record-ids.ts';
+import type { RecordId } from './record-ids.ts';
 
 const maxReadBytes = 256 * 1024;
 
 export interface IdLoad {
-  readonly sinceMs: number;
-  /** The records from this offset on are read even if they are older. */
   readonly fromOffset: Offset;
+  readonly endOffset: Offset;
+  readonly readIds: (records: Uint8Array) => Iterable<RecordId>;
   /** Called in log order. The log has no append times, so `storedMs` is the producer's timestamp. */
   readonly onId: (id: RecordId, storedMs: number, baseOffset: Offset) => void;
   /** Called after each batch. Returns false to stop. */
@@ -27,17 +28,33 @@ export interface IdLoad {
 }
 
 /**
+ * Returns an offset before which no record has a timestamp of `sinceMs` or later. Returns null while such records may be in the
+ * tier, but its manifest is unknown.
+ */
+export async function findWindowStart({ replica, leader }: Leadership, sinceMs: number): Promise<Offset | null> {
+  const { bounds } = replica;
+  const endOffset = bounds.logEndOffset;
+  const first = await replica.reader.offsetForTimestamp(leader, Math.max(sinceMs, 0), endOffset);
+  if (isError(first)) throw new Error(`failed to search ${replica.name}: ${errorName(first)}`);
+  const localOffset = first?.offset ?? endOffset;
+  if (replica.remote === null || bounds.localLogStartOffset === 0) return localOffset;
+  const { manifest } = replica.remote;
+  // If the disk still has an older record, the window ends there, and an outage of the store does not stop producers.
+  if (manifest === null) return localOffset > bounds.localLogStartOffset ? localOffset : null;
+  const piece = manifest.pieces.find(({ maxTimestamp }) => maxTimestamp >= sinceMs);
+  return piece === undefined || piece.baseOffset >= bounds.localLogStartOffset ? localOffset : piece.baseOffset;
+}
+
+/**
  * Includes the uncommitted records, because this leader will commit them. Throws if the log cannot be read. Transactional batches
  * are skipped: they cannot have ids unless they predate the topic's window, and may have been aborted.
  */
-export async function loadIds({ replica, leader }: Leadership, broker: DedupBroker, load: IdLoad): Promise<void> {
-  const endOffset = replica.bounds.logEndOffset;
-  const first = await replica.reader.offsetForTimestamp(leader, Math.max(load.sinceMs, 0), endOffset);
-  if (isError(first)) throw new Error(`failed to search ${replica.name}: ${errorName(first)}`);
-  for (let offset = Math.min(first?.offset ?? endOffset, load.fromOffset); offset < endOffset && load.shouldContinue();) {
-    const read = await replica.reader.read(leader, {
+export async function loadIds(leadership: Leadership, broker: DedupBroker, load: IdLoad): Promise<void> {
+  const { replica } = leadership;
+  for (let offset = load.fromOffset; offset < load.endOffset && load.shouldContinue();) {
+    const read = await readBothTiers(leadership, {
       fetchOffset: offset,
-      maxOffset: endOffset,
+      maxOffset: load.endOffset,
       maxBytes: maxReadBytes,
       minOneBatch: true,
     });
@@ -46,12 +63,12 @@ export async function loadIds({ replica, leader }: Leadership, broker: DedupBrok
     for (const batch of dataBatches(read.kind === 'data' ? read.chunks : [])) {
       const storedMs = Math.min(batchMaxTimestamp(batch, 0), broker.clock.wallMs());
       await broker.copier.withRecords(batch, broker.topicConfigs.decompressionCeilingBytes, (records) => {
-        for (const id of eachRecordId(records)) load.onId(id, storedMs, batchBaseOffset(batch, 0));
+        for (const id of load.readIds(records)) load.onId(id, storedMs, batchBaseOffset(batch, 0));
       });
       if (!load.shouldContinue()) return;
     }
     // Out of range: retention has deleted these records meanwhile.
-    const nextOffset = read.kind === 'data' ? read.nextOffset : replica.bounds.localLogStartOffset;
+    const nextOffset = read.kind === 'data' ? read.nextOffset : replica.bounds.logStartOffset;
     if (nextOffset <= offset) return;
     offset = nextOffset;
   }

@@ -1,6 +1,6 @@
 /** Finds the deduplication ids in a batch's records. It allocates nothing for a record without one. */
 import { limitTable } from '@jackdaw/base';
-import { dedupIdHeader, readVarint, RecordCursor, retryIdPrefix } from '@jackdaw/protocol';
+import { dedupIdHeader, keyedId, overlapIdPrefix, readVarint, RecordCursor, retryIdPrefix } from '@jackdaw/protocol';
 
 export interface RecordId {
   readonly batchIndex: number;
@@ -15,8 +15,14 @@ export interface RecordId {
 export const maxIdBytes = limitTable.dedupIdBytes.value;
 const headerKey = Buffer.from(dedupIdHeader);
 
+/**
+ * Which records get a keyed id. An ordered queue has `all` in its job topic. Its schedule topic has `allButCancellations`,
+ * because a cancellation without a key releases the id for every key.
+ */
+export type Keying = 'none' | 'all' | 'allButCancellations';
+
 /** `records` are the uncompressed records of a valid batch. */
-export function* eachRecordId(records: Uint8Array): Generator<RecordId, void> {
+export function* eachRecordId(records: Uint8Array, keying: Keying = 'none'): Generator<RecordId, void> {
   const bytes = Buffer.from(records.buffer, records.byteOffset, records.length);
   const cursor = new RecordCursor(bytes);
   const reader = { bytes, position: 0, end: bytes.length };
@@ -38,8 +44,16 @@ export function* eachRecordId(records: Uint8Array): Generator<RecordId, void> {
       }
       reader.position += valueLength;
     }
-    if (id !== null) yield { batchIndex, id: id === '' || id.length > maxIdBytes ? null : id, isRelease, marker };
+    if (id === null) continue;
+    if (id === '' || id.length > maxIdBytes) id = null;
+    else if (keying !== 'none' && isKeyed(id, cursor, keying)) id = keyedId(id, cursor.key());
+    yield { batchIndex, id, isRelease, marker };
   }
+}
+
+function isKeyed(id: string, { keyLength, valueLength }: RecordCursor, keying: Keying): boolean {
+  if (id.startsWith(retryIdPrefix) || id.startsWith(overlapIdPrefix)) return false;
+  return keying === 'all' || keyLength >= 0 || valueLength >= 0;
 }
 
 function startsWithKey(bytes: Uint8Array, position: number): boolean {

@@ -34,6 +34,7 @@ import { PeerError } from '../../core/peers/peer-client.ts';
 import { ControllerError } from '../../core/quorum/controller-driver.ts';
 import { retriableProduceErrors } from '../delivery/produce-errors.ts';
 import type { CopyTask } from '../delivery/record-copier.ts';
+import { jobIdScopeIn } from '../delivery/id-scope.ts';
 import { findQueue, findTarget, hasRateLimit, type Target } from './delivery-targets.ts';
 import { userOf } from './schedule-memory.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
@@ -185,21 +186,23 @@ export class DeliveryRounds {
     // Records without a key share one batch, unless each partition has only its share of a rate limit.
     const sticky = carriesIds && hasRateLimit(topic, this.#options.broker) ? null : (partition ?? this.#nextPartition++);
     const ids = new Set<string>();
+    const prefersIds = carriesIds && jobIdScopeIn(this.#options.broker.image(), topic) === 'queue';
     for (const [index, offset] of offsets.entries()) {
       const record = records.get(offset);
       if (record === undefined) break;
       const id = carriesIds ? deliveredIdOf(record.headers) : null;
       let pinned = partition;
+      let hashed = record.key ?? id;
       if (id !== null) {
         // The target rejects a batch that has an id twice, so the second one goes in the next round.
         const text = utf8Decode(id);
         if (ids.has(text)) break;
         ids.add(text);
-        // An occurrence must meet its predecessor even after partitions are added. A repeating job keeps its schedule partition.
-        if (record.key === null && text.startsWith(overlapIdPrefix)) pinned = this.#options.replica.partition % partitions;
+        if (text.startsWith(overlapIdPrefix)) {
+          // An occurrence must meet its predecessor even after partitions are added. A repeating job stays in its partition.
+          if (record.key === null) pinned = this.#options.replica.partition % partitions;
+        } else if (prefersIds && !this.#wasPartitionedByKey(record, id)) hashed = id;
       }
-      // A job without a key is partitioned by its id, as when it is added without a delay.
-      const hashed = record.key ?? id;
       const chosen =
         pinned ?? (hashed === null ? (sticky ?? this.#nextPartition++) % partitions : partitionForKey(hashed, partitions));
       const shipment = byPartition.get(chosen) ?? { offsets: [], reasons: [], sizeBytes: 0 };
@@ -218,6 +221,13 @@ export class DeliveryRounds {
       if (ids.size > 0) return { ...common, freedIds: shipment.offsets.filter(this.#hasFreedId) };
       return reasons.length > 0 ? { ...common, reasons: shipment.reasons } : common;
     });
+  }
+
+  /** Release 0.8.0 partitions a job by its key, with or without a delay. Such a job must stay with its possible duplicates. */
+  #wasPartitionedByKey({ key }: StoredRecord, id: Uint8Array): boolean {
+    const { replica, broker } = this.#options;
+    const count = broker.image().topicsById.get(replica.topicId)?.partitions.size ?? 1;
+    return key !== null && partitionForKey(key, count) === replica.partition && partitionForKey(id, count) !== replica.partition;
   }
 
   async #send({ name }: Route, round: RoundNote): Promise<RouteBackoff | null> {

@@ -3,16 +3,19 @@
  * must be authorized to write to that target. The result is stored in the log ahead of the records, so that their headers need
  * not be parsed again.
  */
-import { limitTable } from '@jackdaw/base';
+import { expectDefined, limitTable } from '@jackdaw/base';
+import { partitionForKey } from '@jackdaw/client';
 import { clientHost, type ScheduledTopic } from '@jackdaw/metadata';
 import {
   batchCrc,
   ErrorCode,
   isTransactionalBatch,
+  keyedId,
   maxRecordErrors,
   RecordCursor,
   uncompressedRecords,
   type RecordError,
+  type RecordHeader,
 } from '@jackdaw/protocol';
 import {
   DueTimeCache,
@@ -31,6 +34,7 @@ import {
 import { rejected, type CheckResult, type ValidatedBatch } from '../../core/append/append-check.ts';
 import { to } from '../../core/security/access-guard.ts';
 import { principalText } from '../../core/security/principal.ts';
+import { jobIdScopeIn, supportsIdPartitioning } from '../delivery/id-scope.ts';
 import { firstCronOccurrence } from './cron-calendar.ts';
 import { targetProblem } from './delivery-targets.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
@@ -92,6 +96,10 @@ function planBatch(
   let mayWriteDeadLetters = settings.deadLetterTopic === '';
   const maxHeaderBytes = broker.limits.valueOf('scheduleHeaderBytes');
   const dueTimes = new DueTimeCache(nowMs, firstCronOccurrence);
+  const idScope = jobIdScopeIn(broker.image(), topicName);
+  // A queue's library places its jobs itself, and an ordered queue partitions them by key.
+  const checksPartitions = idScope === 'none' && supportsIdPartitioning(broker.image());
+  const partitionCount = checksPartitions ? (broker.image().topicByName(topicName)?.partitions.size ?? 1) : 1;
   const cursor = new RecordCursor(records);
   for (let batchIndex = 0; !cursor.isAtEnd() && errors.length < maxRecordErrors; batchIndex++) {
     cursor.advance();
@@ -129,14 +137,16 @@ function planBatch(
     const message =
       typeof plan === 'string'
         ? plan
-        : (targets.get(target) ?? (plan.repeat === undefined ? null : repeatingSizeProblem(cursor)));
+        : (targets.get(target) ??
+          partitionProblem(plan, headers, replica, partitionCount) ??
+          (plan.repeat === undefined ? null : repeatingSizeProblem(cursor)));
     if (message !== null) errors.push({ batchIndex, message });
     if (typeof plan === 'string') continue;
     // A binary id is stored as UTF-8 text, in which each invalid byte becomes a three-byte replacement character. Count the
     // extra.
     if (plan.id?.includes(replacementCharacter) === true) spent.headerBytes += 2 * plan.id.length;
     if (spent.headerBytes > maxHeaderBytes) break;
-    planned.push(plan);
+    planned.push(idScope === 'key' ? withKeyedId(plan, cursor.key()) : plan);
   }
   if (!broker.limits.admits('scheduleHeaderBytes', spent.headerBytes)) {
     const limit = broker.limits.explain('scheduleHeaderBytes', spent.headerBytes);
@@ -150,4 +160,31 @@ function planBatch(
   const message = tryReserve({ replica, progress }, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
   if (message !== null) return rejected(ErrorCode.POLICY_VIOLATION, message);
   return { kind: 'accepted', controlBatch: encodeWritten({ crc: batchCrc(batch, 0), writer, records: planned }, nowMs) };
+}
+
+/**
+ * A partition knows only its own ids, so all records with one id must meet in one partition. A cancellation is accepted
+ * anywhere, because its record may be older than this rule or than the current number of partitions.
+ */
+function partitionProblem(
+  { id, dueMs }: PlannedRecord,
+  headers: readonly RecordHeader[],
+  { topicName, partition }: ValidatedBatch['replica'],
+  partitionCount: number,
+): string | null {
+  if (id === null || dueMs < 0 || partitionCount === 1) return null;
+  const bytes = expectDefined(headers.find(({ key }) => key === 'deliver-id')?.value, 'a planned id comes from a header');
+  const expected = partitionForKey(bytes, partitionCount);
+  if (expected === partition) return null;
+  return (
+    `the record's deliver-id belongs in partition ${expected} of ${topicName}, not in partition ${partition}. Send it to ` +
+    `partition (murmur2(id) & 0x7fffffff) % ${partitionCount}, or use the id as the key with the Java client's partitioner, ` +
+    'which is partitioner=murmur2_random in librdkafka'
+  );
+}
+
+/** A repeating job's id counts for all keys, and so does a cancellation without a key. */
+function withKeyedId(plan: PlannedRecord, key: Uint8Array | null): PlannedRecord {
+  if (plan.id === null || plan.repeat !== undefined || (plan.dueMs < 0 && key === null)) return plan;
+  return { ...plan, id: keyedId(plan.id, key) };
 }

@@ -8,6 +8,7 @@ import { ErrorCode, queueNames } from '@jackdaw/protocol';
 import { acknowledgeType, DeliveryPacer, lengthOf } from '@jackdaw/share';
 import type { Acknowledgement, OffsetRange, RecordAction, SharePartition, SharePartitionKey, ShareWrite } from '@jackdaw/share';
 import type { LeaderPartition } from '../../core/replica/topic-lookup.ts';
+import { supportsIdPartitioning } from '../delivery/id-scope.ts';
 import { readJobPolicies, withPolicies, type JobPolicies } from './job-policies.ts';
 import type { KeyReader } from './read-keys.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
@@ -49,6 +50,21 @@ export class JobControl {
   get isQueue(): boolean {
     const { key, leaderPartition, image } = this.#options;
     return isQueueGroup(image(), key.groupId, leaderPartition.replica.topicName);
+  }
+
+  /**
+   * Whether a fetch gets at most the records that it asked for, even in batch mode. A worker could not finish a whole batch of
+   * jobs before their locks expire.
+   */
+  get limitsFetches(): boolean {
+    const { key, leaderPartition, image } = this.#options;
+    const { topicName } = leaderPartition.replica;
+    return key.groupId === queueNames(topicName).groupId && queueKindIn(image(), topicName) === 'queue';
+  }
+
+  /** Whether removing a job that has never run frees its id. */
+  get freesIds(): boolean {
+    return supportsIdPartitioning(this.#options.image());
   }
 
   /** Resolves once the removals and early retries so far have been persisted, or have failed. */

@@ -143,6 +143,7 @@ export class SharePartitionLeader implements LeaderTask {
       nowMs: clock.monotonicMs(),
       wallOffsetMs: () => clock.wallMs() - clock.monotonicMs(),
       keepsOutcomes: () => this.#jobs.isQueue,
+      keepsWithdrawals: () => this.#jobs.freesIds,
     });
     // Queue the pending dead-letter records before applying the log start offset, so that those whose originals retention has
     // deleted are still dead-lettered.
@@ -174,7 +175,9 @@ export class SharePartitionLeader implements LeaderTask {
     const nowMs = clock.monotonicMs();
     const allowance = this.allowance(nowMs);
     if (allowance === 0) return [];
-    const acquired = this.state?.acquire({ ...request, nowMs, room: Math.min(allowance, charges.roomFor(owner)) }) ?? [];
+    const isRecordLimit = request.isRecordLimit || this.#jobs.limitsFetches;
+    const room = Math.min(allowance, charges.roomFor(owner));
+    const acquired = this.state?.acquire({ ...request, isRecordLimit, nowMs, room }) ?? [];
     this.#jobs.onDelivered(acquired, nowMs);
     this.#charge(acquired.length > 0 ? owner : undefined);
     this.#setTimer();

@@ -7,13 +7,14 @@
 import { noOwner, type Clock, type Offset } from '@jackdaw/base';
 import { overdueQueueWarning } from '@jackdaw/client';
 import { coordinatorTopics, hasQueueConfigs, queueKindIn, type ConfigView, type MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode, isError } from '@jackdaw/protocol';
+import { ErrorCode, isError, type JobIdScope } from '@jackdaw/protocol';
 import type { SharePartition } from '@jackdaw/share';
 import type { Partition } from '../../core/replica/partition.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
 import type { ShareStateClient } from '../../core/share-state/share-state-client.ts';
 import type { JobProgress, QueueProgress } from '../dedup/dedup-broker.ts';
 import type { BrokerFeature } from '../host/broker-feature.ts';
+import { jobIdScopeIn } from '../delivery/id-scope.ts';
 import type { SharePartitions } from './share-partitions.ts';
 
 export interface UnfinishedJobsOptions {
@@ -60,6 +61,10 @@ export class UnfinishedJobs implements BrokerFeature, QueueProgress {
     return hasQueueConfigs(this.#options.image(), topicName);
   }
 
+  idScopeOf(topicName: string): JobIdScope {
+    return jobIdScopeIn(this.#options.image(), topicName);
+  }
+
   onMetadata(): void {
     const image = this.#options.image();
     for (const queue of this.#refreshAtMs.keys()) if (image.topicByName(queue) === null) this.#refreshAtMs.delete(queue);
@@ -87,7 +92,8 @@ export class UnfinishedJobs implements BrokerFeature, QueueProgress {
     const { topicName, topicId, partition } = replica;
     const [startOffset = null] = await this.#fetchStartOffsets(topicName, [replica]);
     if (startOffset === null) return null;
-    if (startOffset < 0) return { startOffset: 0, isFinished: (offset) => offset < replica.bounds.logStartOffset };
+    if (startOffset < 0)
+      return { startOffset: 0, isFinished: (offset) => offset < replica.bounds.logStartOffset, isWithdrawn: () => false };
     const leader = this.#options.partitions.open(topicName, { topicId, partition }, noOwner);
     if (leader === null || isError(leader)) return null;
     const progress = await leader.inspect(progressOf);
@@ -129,7 +135,10 @@ export class UnfinishedJobs implements BrokerFeature, QueueProgress {
 }
 
 /** A job that is being dead-lettered never runs again, and its id must be free by the time that its dead letter can be seen. */
-function progressOf({ statuses }: SharePartition): JobProgress {
+function progressOf(state: SharePartition): JobProgress {
+  const { statuses } = state;
+  let outcomeAt: ReturnType<SharePartition['outcomeReader']> | undefined;
+  const isWithdrawn = (offset: Offset): boolean => (outcomeAt ??= state.outcomeReader())(offset).outcome === 'withdrawn';
   const isFinished = (offset: Offset): boolean => ['finished', 'dying'].includes(statuses.at(offset).state);
-  return { startOffset: statuses.startOffset, isFinished };
+  return { startOffset: statuses.startOffset, isFinished, isWithdrawn };
 }

@@ -14,7 +14,7 @@ export const command = defineCommand({
       .positional('name', { type: 'string', demandOption: true, describe: 'The queue' })
       .positional('data', { type: 'string', demandOption: true, describe: "The job's data, as JSON" })
       .option('id', text('id', 'Your own id for the job, which prevents duplicates; default a new UUID'))
-      .option('key', text('key', 'Selects the partition, and in an ordered queue the jobs that this one waits for'))
+      .option('key', text('key', 'In an ordered queue, the job waits for the earlier ones with this key'))
       .option('delay', duration('delay', 'Hold the job back for this long'))
       .option('attempts', integer('attempts', "How often the job is tried; default the queue's setting", { min: 1 })),
   run: async ({ name, data, id, key, delay, attempts }, context) => {

@@ -5,7 +5,7 @@
 import { discardDeadLetters, otherGroupsOf, redrive, withSender } from '@jackdaw/client';
 import type { Cluster, DeadLetterRange, DeadLetterTopic, RedriveReport } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
-import { exitCodes, UsageError, type ExitCode } from '../../failure.ts';
+import { CommandError, exitCodes, UsageError, type ExitCode } from '../../failure.ts';
 import { confirm, describeTarget, hasTerminal } from '../../input/confirm.ts';
 import { pinTopics } from '../../input/pin-topics.ts';
 import { flag, text } from '../../input/options.ts';
@@ -34,7 +34,13 @@ export const command = defineCommand({
     const topic = await openDeadLetters(cluster, deadLetterTopic);
     const selection = topic.remaining(requested.length === 0 ? null : requested);
     const skipped = requested.length - sizeOf(selection);
-    if (skipped > 0) context.out.note(`skipping ${skipped} dead letter(s) that were already redriven, discarded or deleted`);
+    if (skipped > 0) {
+      const missing = requested.filter((one) => topic.remaining([one]).length === 0).map((one) => `${one.partition}:${one.from}`);
+      const message = `nothing was changed, because these were already redriven, discarded or deleted: ${missing.join(', ')}`;
+      throw new CommandError('UNKNOWN_DEAD_LETTER', message, {
+        hint: `leave them out; see \`jackdaw queue dead-letters ${shellQuote(name)}\``,
+      });
+    }
     if (discard) return await discardSelection(context, topic, { name, selection, isDryRun });
 
     const { signal, out } = context;
@@ -58,7 +64,8 @@ export const command = defineCommand({
     );
     const code = await printReport(out, report, { topic: deadLetterTopic, isDryRun, otherGroups });
     if (!context.signal.aborted) return code;
-    out.warn('interrupted; run the same command again to send the rest');
+    const retry = requested.length === 0 ? 'the same command again' : 'it again with the remaining positions';
+    out.warn(`interrupted; run ${retry} to send the rest`);
     return exitCodes.interrupted;
   },
 });

@@ -5,7 +5,7 @@
  * replaces them. And if a record is not acknowledged, the exit code is 1 even without --sync.
  */
 import { errorMessageOf } from '@jackdaw/base';
-import { Producer, type Cluster } from '@jackdaw/client';
+import { Producer, ScheduleRouter, type Cluster } from '@jackdaw/client';
 import type { Context } from '../../command.ts';
 import { CommandError, describeFailure, exitCodes, failureLines, UsageError } from '../../failure.ts';
 import { eachLine, withJavaLineEnds } from '../../input/lines.ts';
@@ -123,12 +123,13 @@ interface Sending {
 async function sendLines(context: Context, cluster: Cluster, { topic, parse, options, isSync }: Sending): Promise<void> {
   const { out, stdin, signal } = context;
   const producer = new Producer(cluster, options);
+  const router = new ScheduleRouter(cluster, producer);
   const prompt = (): void => (stdin.isTTY && out.isTerminal ? out.raw('>') : undefined);
   const counts = { lines: 0, failures: 0, pendingBytes: 0 };
   const send = async (record: LineRecord, lineNumber: number, sizeBytes: number): Promise<void> => {
     counts.pendingBytes += sizeBytes;
     try {
-      await producer.send({ topic, ...record });
+      await router.send({ topic, ...record });
     } catch (error) {
       const { code, message } = describeFailure(error);
       counts.failures++;
@@ -147,6 +148,7 @@ async function sendLines(context: Context, cluster: Cluster, { topic, parse, opt
       prompt();
     }
   } finally {
+    await router.flush();
     await producer.close();
   }
   if (counts.failures > 0)

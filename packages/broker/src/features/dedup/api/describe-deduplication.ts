@@ -1,7 +1,8 @@
 /** DescribeDeduplication v0, which is Jackdaw-specific: returns a topic's deduplication window. Any broker can respond. */
 import { hasQueueConfigs } from '@jackdaw/metadata';
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, jobIdScopes } from '@jackdaw/protocol';
 import { to } from '../../../core/security/access-guard.ts';
+import { jobIdScopeIn } from '../../delivery/id-scope.ts';
 import { defineHandler } from '../../../api/dispatch/handler.ts';
 
 export const describeDeduplicationHandler = defineHandler({
@@ -11,7 +12,14 @@ export const describeDeduplicationHandler = defineHandler({
     if (broker.image().topicByName(topicName) === null) return failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     const { dedupWindowMs, dedupsUntilFinished } = broker.topicConfigs.of(topicName);
     const windowMs = Math.max(dedupWindowMs, dedupsUntilFinished ? 1 : 0);
-    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, windowMs, checksRedrives: hasQueueConfigs(broker.image(), topicName) };
+    return {
+      throttleTimeMs: 0,
+      errorCode: ErrorCode.NONE,
+      windowMs,
+      checksRedrives: hasQueueConfigs(broker.image(), topicName),
+      jobIdScope: jobIdScopes.indexOf(jobIdScopeIn(broker.image(), topicName)),
+      isScheduleTopic: broker.topicConfigs.scheduledOf(topicName)?.kind === 'schedule',
+    };
   },
   errorResponse: (_request, { errorCode }) => failed(errorCode),
 });

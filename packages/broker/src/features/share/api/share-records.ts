@@ -105,6 +105,12 @@ export const alterShareRecordsHandler = defineHandler({
     const leader =
       broker.features.shares.partitions.open(groupId, { topicId, partition }, owner) ?? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     const altered = isError(leader) ? leader : await leader.alter(action, firstOffset, lastOffset, owner);
+    if (action === 'remove' && !isError(leader) && isQueueGroup(broker.image(), groupId, topic.name)) {
+      const ids = broker.features.dedup.leaderTasks.get(leader.leaderPartition.replica);
+      if (firstOffset === lastOffset && !isError(altered) && altered.count === 1) await ids?.onJobRemoved(firstOffset);
+      // A failed write may have been persisted all the same.
+      else if (isError(altered) || altered.count > 0) ids?.reload();
+    }
     if (!isError(altered)) return { ...alterResponse(success), count: altered.count };
     // The share coordinator returns INVALID_REQUEST until a member's heartbeat has initialized the partition.
     return alterResponse({ errorCode: altered === ErrorCode.INVALID_REQUEST ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : altered });
@@ -215,7 +221,7 @@ function toRange(status: Status, fromOffset: Offset, endOffset: Offset): Require
     attempts,
     dueMs: state === 'backoff' ? Math.round(dueMs ?? -1) : -1,
     error,
-    outcome: shareRecordOutcomes.indexOf(outcome),
+    outcome: shareRecordOutcomes.indexOf(outcome === 'withdrawn' ? 'removed' : outcome),
     isDying: state === 'dying',
   };
 }

@@ -1,0 +1,119 @@
+/**
+ * Chooses the partitions of records that have a `deliver-id`, for tools that produce to any topic.
+ *
+ * In a schedule topic, such a record goes to its id's partition. An earlier record with the id can be in any other partition, if
+ * partitions were added or release 0.8.0 accepted it. So once the record is acknowledged, the others each get a cancellation.
+ */
+import { describeIds } from './admin/describe-ids.ts';
+import type { Cluster } from './cluster.ts';
+import { UnsupportedError } from './errors.ts';
+import { partitionForKey } from './murmur2.ts';
+import { toBytes } from './producer-batch.ts';
+import type { Delivery, ProducerRecord } from './records.ts';
+
+/** A queue's library places its own jobs, so only cancellations are routed in a `queueSchedule`. */
+type TopicKind = 'schedule' | 'queueSchedule' | 'other';
+
+interface Lookup {
+  readonly kind: Promise<TopicKind>;
+  expiryMs: number;
+}
+
+const idHeader = 'deliver-id';
+const timingHeaders: ReadonlySet<string> = new Set(['deliver-at', 'deliver-after', 'deliver-cron', 'deliver-every']);
+const lookupLifetimeMs = 1_000;
+
+export class ScheduleRouter {
+  readonly #cluster: Cluster;
+  readonly #producer: { send(record: ProducerRecord): Promise<Delivery> };
+  readonly #lookups = new Map<string, Lookup>();
+  /** For each topic, the last record that has yet to reach the producer. Later ones wait for it, to keep their order. */
+  readonly #waiting = new Map<string, Promise<unknown>>();
+  readonly #partitionCounts = new Map<string, Promise<number>>();
+  readonly #unsettled = new Set<Promise<unknown>>();
+
+  constructor(cluster: Cluster, producer: { send(record: ProducerRecord): Promise<Delivery> }) {
+    this.#cluster = cluster;
+    this.#producer = producer;
+  }
+
+  /** A record that names its partition goes only there. */
+  send(record: ProducerRecord): Promise<Delivery> {
+    const { topic, partition, headers } = record;
+    const id = partition === undefined ? toBytes(headers?.findLast(({ key }) => key === idHeader)?.value) : null;
+    const before = this.#waiting.get(topic);
+    if (id === null && before === undefined) return this.#producer.send(record);
+    const route = id === null ? null : this.#kindOf(topic);
+    // The result is wrapped, so that the next record does not wait for the broker's response.
+    const handedOver = Promise.allSettled([route, before]).then(([kind]) => {
+      if (kind.status === 'rejected') throw kind.reason;
+      const isRouted = id !== null && (kind.value === 'schedule' || (kind.value === 'queueSchedule' && isCancellation(record)));
+      return { delivery: isRouted ? this.#sendById(record, id) : this.#producer.send(record) };
+    });
+    const delivery = handedOver.then((sent) => sent.delivery);
+    const placed: Promise<unknown> = Promise.allSettled([handedOver]).then(
+      () => this.#waiting.get(topic) === placed && this.#waiting.delete(topic),
+    );
+    const settled: Promise<unknown> = Promise.allSettled([delivery]).then(() => this.#unsettled.delete(settled));
+    this.#waiting.set(topic, placed);
+    this.#unsettled.add(settled);
+    return delivery;
+  }
+
+  /** Resolves once the router has nothing left to send. Call it before closing the producer, or committing its transaction. */
+  async flush(): Promise<void> {
+    await Promise.all(this.#unsettled);
+  }
+
+  async #sendById(record: ProducerRecord, id: Uint8Array): Promise<Delivery> {
+    const { topic } = record;
+    const { partitions } = this.#cluster.cachedTopic(topic) ?? (await this.#cluster.topic(topic));
+    const partition = partitionForKey(id, partitions.length);
+    const delivery = await this.#producer.send({ ...record, partition });
+    const cancellation = isCancellation(record) ? record : { topic, value: null, headers: [{ key: idHeader, value: id }] };
+    const others = Array.from({ length: await this.#countPartitions(topic) }, (_, i) => i).filter((one) => one !== partition);
+    await Promise.all(others.map((other) => this.#producer.send({ ...cancellation, partition: other })));
+    return delivery;
+  }
+
+  #kindOf(topic: string): Promise<TopicKind> {
+    const { clock } = this.#cluster.options.platform;
+    for (const [name, { expiryMs }] of this.#lookups) if (expiryMs <= clock.monotonicMs()) this.#lookups.delete(name);
+    const known = this.#lookups.get(topic);
+    if (known !== undefined) return known.kind;
+    const lookup: Lookup = { kind: this.#lookUp(topic), expiryMs: Infinity };
+    lookup.kind.then(
+      () => (lookup.expiryMs = clock.monotonicMs() + lookupLifetimeMs),
+      () => (lookup.expiryMs = 0),
+    );
+    this.#lookups.set(topic, lookup);
+    return lookup.kind;
+  }
+
+  /** Also refreshes the topic's metadata, from which the next records take the number of partitions. */
+  async #lookUp(topic: string): Promise<TopicKind> {
+    const describe = async (): Promise<TopicKind> => {
+      await this.#cluster.topic(topic, { isFresh: true });
+      const { isScheduleTopic, jobIdScope } = await describeIds(this.#cluster, topic);
+      return !isScheduleTopic ? 'other' : jobIdScope === 'none' ? 'schedule' : 'queueSchedule';
+    };
+    return await this.#cluster.retrying(describe, { what: `describe topic ${topic}` }).catch((error: unknown) => {
+      if (error instanceof UnsupportedError) return 'other';
+      throw error;
+    });
+  }
+
+  /** Returns the current number, so that a cancellation misses no new partition. Concurrent callers share one request. */
+  #countPartitions(topic: string): Promise<number> {
+    const fetch = async (): Promise<number> => (await this.#cluster.topic(topic, { isFresh: true })).partitions.length;
+    const count =
+      this.#partitionCounts.get(topic) ??
+      this.#cluster.retrying(fetch, { what: `find topic ${topic}` }).finally(() => this.#partitionCounts.delete(topic));
+    this.#partitionCounts.set(topic, count);
+    return count;
+  }
+}
+
+function isCancellation({ value, headers = [] }: ProducerRecord): boolean {
+  return value === null || (value.length === 0 && !headers.some(({ key }) => timingHeaders.has(key)));
+}
