@@ -47,6 +47,8 @@ const storeHint = "give --from URL, or a broker's configuration with --config";
  */
 const unusualGapMs = 600_000;
 
+const maxNewestPointAgeMs = 86_400_000;
+
 export function configOptions(yargs: Argv<GlobalArgs>): Argv<GlobalArgs & Pick<StoreArgs, 'config' | 'set'>> {
   return yargs
     .option('config', { ...text('config', "A broker's configuration, for the store and the key"), alias: 'c' })
@@ -128,6 +130,16 @@ export function withPoint<T>(
     return await work(open);
   };
   return withSource(args, context, withOpenPoint, options);
+}
+
+/** Returns the problem if the newest point was asked for, and is so old that the backup must have stopped. Otherwise null. */
+export function stalePointProblem({ at, point }: PointArgs, { header }: OpenPoint): string | null {
+  const ageMs = Date.now() - header.timeMs;
+  if (at !== undefined || point !== undefined || ageMs <= maxNewestPointAgeMs) return null;
+  return (
+    `the newest point is ${formatDuration(ageMs)} old, which is over a day; check \`jackdaw backup status\`, ` +
+    `or pass --point ${header.sequence} to test this point regardless of its age`
+  );
 }
 
 export function pointFactsOf({ folder, header }: OpenPoint): [name: string, value: string][] {

@@ -111,7 +111,8 @@ function nearestExisting(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
 }
 
-function withoutLinks(path: string): string {
+/** Resolves the symbolic links in a path, which need not exist yet. */
+export function withoutLinks(path: string): string {
   const existing = nearestExisting(path);
   return join(realpathSync(existing), relative(existing, path));
 }

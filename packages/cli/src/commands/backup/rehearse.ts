@@ -11,6 +11,7 @@ import {
   pointFactsOf,
   pointOptions,
   skipDamagedOption,
+  stalePointProblem,
   withPoint,
 } from '../../backup/backup-source.ts';
 import { byteProgress } from '../../backup/byte-progress.ts';
@@ -33,6 +34,7 @@ export const command = defineCommand({
     const { out, signal } = context;
     const timeoutMs = parseDuration(args['start-timeout'] ?? '5m', '--start-timeout');
     return withPoint(args, context, async (point) => {
+      const staleProblem = stalePointProblem(args, point);
       const directory = makeDirectory(args['temp-dir'] ?? tmpdir());
       try {
         out.note(`restoring point ${point.header.sequence} into ${directory}`);
@@ -44,7 +46,8 @@ export const command = defineCommand({
           onProgress: byteProgress(out, 'restored', point.header.sizeBytes),
           onLog: (line) => (out.isVerbose ? out.note(line.trimEnd()) : undefined),
         });
-        return (await report(out, point, result)) ? exitCodes.done : exitCodes.failed;
+        const problems = [...(staleProblem === null ? [] : [staleProblem]), ...result.problems];
+        return (await report(out, point, { ...result, problems })) ? exitCodes.done : exitCodes.failed;
       } catch (error) {
         if (signal.aborted) throw new CommandError('INTERRUPTED', 'the rehearsal was interrupted');
         if (!(error instanceof CommandError) || error.code !== 'NO_SPACE') throw error;

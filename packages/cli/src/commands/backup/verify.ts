@@ -1,5 +1,12 @@
 /** `jackdaw backup verify`: decrypts a restore point's metadata, and downloads and checks all of its records. */
-import { configOptions, pointDataOf, pointFactsOf, pointOptions, withPoint } from '../../backup/backup-source.ts';
+import {
+  configOptions,
+  pointDataOf,
+  pointFactsOf,
+  pointOptions,
+  stalePointProblem,
+  withPoint,
+} from '../../backup/backup-source.ts';
 import { byteProgress } from '../../backup/byte-progress.ts';
 import { describeMissing } from '../../backup/missing-records.ts';
 import { fromBroker } from '../../broker-package.ts';
@@ -21,6 +28,8 @@ export const command = defineCommand({
     withPoint(args, context, async (point) => {
       const { out } = context;
       const { topics, partitions, sizeBytes } = point.header;
+      const staleProblem = stalePointProblem(args, point);
+      const isStale = staleProblem !== null;
       const ranges = await (await fromBroker('verifyPoint'))(point, byteProgress(out, 'verified', sizeBytes));
       const missing = ranges.map(({ topic, partition, startOffset, endOffset, problem }) => ({
         topic,
@@ -37,22 +46,34 @@ export const command = defineCommand({
       const damage = problems.length > 0 ? `${problems.length} partition(s) are damaged` : 'a newer point is damaged';
       const shown = ranges.slice(0, maxShownProblems).map(describeMissing);
       if (ranges.length > shown.length) shown.push(`… and ${ranges.length - shown.length} more; -o json lists them all`);
+      const verdict = isStale ? 'stale' : 'intact';
       await out.sheet({
-        data: { ...pointDataOf(point), topics, partitions, sizeBytes, isIntact, problems, missing, skippedPoints: skipped },
-        name: isIntact ? 'intact' : 'damaged',
+        data: {
+          ...pointDataOf(point),
+          topics,
+          partitions,
+          sizeBytes,
+          isIntact,
+          isStale,
+          problems,
+          missing,
+          skippedPoints: skipped,
+        },
+        name: isIntact ? verdict : 'damaged',
         lines: (paint) =>
           renderFacts(
             [
               ...pointFactsOf(point),
               ['Content', `${topics} topic(s), ${partitions} partition(s), ${formatBytes(sizeBytes)}`],
-              isIntact ? ['Result', 'intact', 'good'] : ['Result', damage, 'bad'],
+              ['Result', isIntact ? verdict : damage, isIntact && !isStale ? 'good' : 'bad'],
+              ...(isStale ? [['Problem', staleProblem, 'bad'] as const] : []),
               ...skipped.slice(0, maxShownProblems).map((problem) => ['Problem', problem, 'bad'] as const),
               ...shown.map((problem) => ['Problem', problem, 'bad'] as const),
             ],
             paint,
           ),
       });
-      if (isIntact) return exitCodes.done;
+      if (isIntact) return isStale ? exitCodes.failed : exitCodes.done;
       out.note(problems.length > 0 ? advice : `point ${point.header.sequence} is intact, and a restore would use it instead`);
       return exitCodes.failed;
     }),

@@ -2,6 +2,7 @@
  * `jackdaw server check-config`: reports all errors and warnings in a broker config without starting the broker. It also asks
  * the broker's running cluster whether this release can join it.
  */
+import { join, sep } from 'node:path';
 import type { BrokerConfig, UpgradeCheck } from '@jackdaw/broker';
 import { formatAddress } from '@jackdaw/client';
 import { minJackdawLevel } from '@jackdaw/metadata';
@@ -10,6 +11,7 @@ import { defineCommand, type Command } from '../../command.ts';
 import { CommandError, exitCodes } from '../../failure.ts';
 import { loadServerConfig, serverOptions } from '../../server-config.ts';
 import { brokersOption } from '../../server/broker-count.ts';
+import { withoutLinks } from '../../server/known-volumes.ts';
 import { planUnit, type PlannedBroker } from '../../server/unit-plan.ts';
 
 type CloudStore = Exclude<BrokerConfig['store'], null | { kind: 'directory' }>;
@@ -32,6 +34,7 @@ export const command: Command = defineCommand({
     serverOptions(yargs).option('brokers', { ...brokersOption, describe: 'Check and list this many brokers, or auto' }),
   run: async (args, context) => {
     const loaded = await loadServerConfig(args, context);
+    expectSeparateStore(loaded.config);
     const plan = args.brokers === undefined && args.instance === undefined ? null : await planUnit(args, context, loaded);
     const { nodeId, logDirs, clusterId } = loaded.config;
     const warnings = [...loaded.warnings, ...(plan?.warnings ?? []).map((warning) => context.out.expandCommands(warning))];
@@ -60,6 +63,19 @@ export const command: Command = defineCommand({
     });
   },
 });
+
+/** A broker still starts with such a store, and a restore still reads it, because its objects may be the only copy. */
+function expectSeparateStore({ store, logDirs, metadataLogDir }: BrokerConfig): void {
+  if (store?.kind !== 'directory') return;
+  const prefixOf = (path: string): string => join(withoutLinks(path), sep);
+  const parent = [...logDirs, metadataLogDir].find((directory) => prefixOf(store.path).startsWith(prefixOf(directory)));
+  if (parent === undefined) return;
+  const key = logDirs.includes(parent) ? 'log.dirs' : 'metadata.log.dir';
+  throw new CommandError('CONFIG', `jackdaw.store.url=${store.path} is inside ${parent} (${key}), and would be lost with it`, {
+    exitCode: exitCodes.usage,
+    hint: 'stop the brokers, move the store out of that directory, ideally to another disk, and change jackdaw.store.url',
+  });
+}
 
 function expectNoUpgradeStep(upgrade: UpgradeCheck, { listeners }: BrokerConfig): void {
   if (upgrade.kind === 'needsBrokerLogin' || upgrade.kind === 'dropsSettings')
