@@ -64,6 +64,12 @@ export class BackedUpCluster {
     return point;
   }
 
+  /** Waits until the backup misses its restore points, and starts it over. */
+  async startOver(): Promise<void> {
+    await this.jackdaw.waitFor('the points to be missed', async () => (await describeBackup(this.client)).arePointsMissing);
+    await this.expect('backup start-over --yes', 0, /the backup starts over/);
+  }
+
   /** Returns the paths of the backup's points or bundles, oldest first. */
   objects(kind: 'points' | 'bundles'): string[] {
     const backups = join(this.directory, 'store', 'backups');

@@ -52,13 +52,14 @@ for (const [state, damage] of [
   });
 }
 
-test('the status names the lost manifest if the backup lacks the tiered records too', async (t) => {
+test('the status names the gap in the tier if the backup lacks the tiered records too', async (t) => {
   const cluster = await startOffloaded(t);
   await restartAll(cluster.jackdaw, () => {
     rmSync(objectNamed(cluster, 'manifest'));
     rmSync(join(cluster.directory, 'store', 'backups'), { recursive: true });
   });
-  await cluster.whenHealthReports(/the tier of partition clicks-0 has lost its manifest, and the backup lacks offset 0/);
+  await cluster.startOver();
+  await cluster.whenHealthReports(/the tier of partition clicks-0 has a gap, and the backup lacks offset 3/);
 });
 
 test("the status names the tier if the store fails the tier's check", async (t) => {

@@ -293,6 +293,7 @@ test('schemas and tiered records are restored, the latter with --without-tier if
   await jackdaw.broker(1).stop();
   rmSync(join(cluster.directory, 'store', 'backups'), { recursive: true });
   await jackdaw.broker(1).start();
+  await cluster.startOver();
   await cluster.nextPoint();
   await jackdaw.stop();
   await cluster.expect(`restore ${source} --data-dir restored/1`, 1, /tiered topics, such as orders[^]*--without-tier/);

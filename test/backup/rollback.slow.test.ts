@@ -50,6 +50,10 @@ test('H9: after a rollback, new points have the new history, and earlier points 
   await replay('real');
   rmSync(store);
   renameSync(`${store}-away`, store);
+  const points = cluster.objects('points');
+  await cluster.whenHealthReports(/ahead of this cluster's metadata .*jackdaw cluster claim-store/);
+  assert.deepEqual(cluster.objects('points'), points);
+  await cluster.expect('cluster claim-store --yes', 0, /the store is claimed/);
   await cluster.nextPoint();
   assert.match(jackdaw.logs(), /the newest restore point is later than the cluster's metadata/);
   await jackdaw.stop();
@@ -85,5 +89,7 @@ test('a cluster does not continue the backup of a later quorum generation until 
   await cluster.whenHealthReports(/point \d+ is from quorum generation 1, but this cluster is in generation 0/);
   assert.deepEqual(cluster.objects('points'), points);
   await recover();
+  await cluster.whenHealthReports(/jackdaw cluster claim-store/);
+  await cluster.expect('cluster claim-store --yes', 0);
   await cluster.nextPoint();
 });

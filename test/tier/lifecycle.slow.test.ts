@@ -146,10 +146,12 @@ test('H1: a flipped bit in an object, or a missing manifest, is reported and del
   await restart(cluster);
   await cluster.whenHealthReports(/the manifest fails its checksum/);
   rmSync(manifest);
-  await cluster.whenHealthReports(/manifest is missing/);
-  assert.deepEqual(await cluster.fetch('orders', 0), { errorCode: ErrorCode.NONE, sizeBytes: 0 });
+  await cluster.whenHealthReports(/lacks offsets 0 to \d+ of orders-0/);
+  assert.deepEqual(await cluster.fetch('orders', 0), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, sizeBytes: 0 });
+  assert.deepEqual(cluster.objects('manifest'), []);
   assert.deepEqual(cluster.objects('.piece'), pieces);
   writeFileSync(manifest, intact);
+  await cluster.jackdaw.waitFor('the manifest', async () => !(await cluster.adminPage('/health/ready')).includes('tier'));
   assert.deepEqual(await cluster.jackdaw.values('orders'), values);
 });
 

@@ -1,7 +1,10 @@
-/** Tests that the log wins over the tier when the cluster's disks are older than the store (H3). */
+/** Tests disks that are older than the store: nothing changes until the store is claimed (H12), and then the log wins (H3). */
 import assert from 'node:assert/strict';
+import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { deleteRecords, deleteTopics } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { copyDisks, named, restartAll } from './disk-copy.ts';
 import { listed, tiered, TieredCluster, valuesOf } from './tiered-cluster.ts';
 
@@ -11,6 +14,11 @@ const [old, base, undone, real] = [named('old', 10), named('base', 100), named('
 async function offload(cluster: TieredCluster): Promise<void> {
   assert.equal(await cluster.configure('orders', tiered), null);
   await cluster.whenOffloaded('orders');
+}
+
+async function claimStore(cluster: TieredCluster): Promise<void> {
+  await cluster.whenHealthReports(/jackdaw cluster claim-store/);
+  assert.match(await cluster.run('cluster claim-store --yes'), /the store is claimed/);
 }
 
 /** In the copy, the `old` records are only in the store, and the `base` records only on disk. `undone` follows the copy. */
@@ -37,6 +45,7 @@ async function rollBackWithoutStore(cluster: TieredCluster, rollBack: () => void
   });
   await cluster.jackdaw.produce('orders', real);
   await restartAll(cluster.jackdaw, remount);
+  await claimStore(cluster);
 }
 
 async function expectInTier(cluster: TieredCluster, values: readonly string[]): Promise<void> {
@@ -53,6 +62,7 @@ for (const [epoch, brokers, restarts] of [
     const cluster = await TieredCluster.start(context, brokers);
     await restartAll(cluster.jackdaw, await copyAndContinue(cluster, restarts));
     await cluster.restartClient();
+    await claimStore(cluster);
     await cluster.jackdaw.produce('orders', real);
     await expectInTier(cluster, [...old, ...base, ...real]);
     assert.match(cluster.jackdaw.logs(), /tiered records of orders-0 from offset 10 to 210 are replaced/);
@@ -79,7 +89,58 @@ test('a topic that was deleted after the copy returns with the records on its di
   await deleteTopics(cluster.client, ['orders']);
   await cluster.jackdaw.waitFor('the purge', () => Promise.resolve(cluster.objects('manifest').length === 0));
   await restartAll(cluster.jackdaw, rollBack);
+  await cluster.whenHealthReports(/jackdaw topic trim orders:0 --before-offset 10/);
+  await cluster.run('topic trim orders:0 --before-offset 10 --yes');
   await expectInTier(cluster, base);
+});
+
+test('H12: a copy changes nothing in the store, even after restarts and the deletion of a topic', async (context) => {
+  const cluster = await TieredCluster.start(context);
+  const { jackdaw } = cluster;
+  const switchToCopy = await copyAndContinue(cluster);
+  assert.match(await cluster.run('cluster claim-store --yes'), /nothing was changed/);
+  const contents = (): Buffer[] =>
+    [...cluster.objects('manifest'), ...cluster.objects('.piece')].map((path) => readFileSync(path));
+  let original: Buffer[] = [];
+  await restartAll(jackdaw, () => {
+    switchToCopy();
+    original = contents();
+  });
+  await cluster.whenHealthReports(/jackdaw cluster claim-store/);
+  for (let i = 0; i < 2; i++) await restartAll(jackdaw);
+  await cluster.restartClient();
+  await jackdaw.produce('orders', real);
+  await deleteTopics(cluster.client, ['orders']);
+  assert.match(await cluster.run('cluster health'), /Store is ahead: .*manifest[^]*jackdaw cluster claim-store/);
+  assert.match(await cluster.run('cluster claim-store'), /requires confirmation/);
+  assert.deepEqual(contents(), original);
+  await claimStore(cluster);
+  await jackdaw.waitFor('the purge', () => Promise.resolve(contents().length === 0));
+});
+
+test('H12: the snapshot of a running broker is noticed, although the leader epoch has not changed since', async (context) => {
+  const cluster = await TieredCluster.start(context);
+  const { jackdaw } = cluster;
+  await jackdaw.createTopic('orders', { configs: tiered });
+  await jackdaw.produce('orders', old);
+  await cluster.whenOffloaded('orders');
+  const directory = join(jackdaw.directory, '1');
+  // The copy fails if the broker removes a file meanwhile.
+  await retryUntil('a snapshot', () => {
+    rmSync(`${directory}-copy`, { recursive: true, force: true });
+    cpSync(directory, `${directory}-copy`, { recursive: true, filter: (path) => !/(sync-mark|\.lock)$/.test(path) });
+    return Promise.resolve();
+  });
+  await jackdaw.produce('orders', undone);
+  await cluster.whenOffloaded('orders');
+  await restartAll(jackdaw, () => {
+    rmSync(directory, { recursive: true });
+    renameSync(`${directory}-copy`, directory);
+  });
+  await claimStore(cluster);
+  await cluster.restartClient();
+  await jackdaw.produce('orders', real);
+  await expectInTier(cluster, [...old, ...real]);
 });
 
 test('an ordinary restart keeps the pieces of records that are still on disk', async (context) => {

@@ -7,6 +7,7 @@ import type { TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { alterConfigs, apis, type Cluster } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
+import { runCli } from '../backup/warm-cli.ts';
 
 export const listed = { latest: -1, earliest: -2, max: -3, earliestLocal: -4, latestTiered: -5, pendingUpload: -6 } as const;
 
@@ -111,6 +112,12 @@ export class TieredCluster {
       if (existsSync(this.storePath)) renameSync(this.storePath, `${this.storePath}-empty`);
       renameSync(away, this.storePath);
     };
+  }
+
+  /** Runs the CLI, and returns its output. */
+  async run(args: string): Promise<string> {
+    const { stdout, stderr } = await runCli([...args.split(' '), '-b', this.jackdaw.bootstrapServers], this.jackdaw.directory);
+    return stdout + stderr;
   }
 
   async adminPage(path: string, brokerId = 1): Promise<string> {

@@ -64,6 +64,8 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
   ['backup status', [['backup status --exit-code', 'fail unless the backup is current']]],
   ['backup list', [['backup list --from s3://my-bucket/kafka --at 14:05', 'the last points before 14:05 UTC']]],
   ['backup verify', [['backup verify --from s3://my-bucket/kafka --key-file backup.key', 'check the newest point']]],
+  ['backup start-over', [['backup start-over', '']]],
+  ['cluster claim-store', [['cluster claim-store', '']]],
   ['backup rehearse', [['backup rehearse -c server.properties --temp-dir /mnt/spare', 'try a restore of the newest point']]],
   [
     'restore',

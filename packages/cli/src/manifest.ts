@@ -352,6 +352,12 @@ export const groups: readonly CommandGroup[] = [
         describe: 'Show feature levels, or raise them after a rolling upgrade',
         load: () => import('./commands/cluster/features.ts'),
       },
+      {
+        usage: 'claim-store',
+        describe: 'Take over the object store after a rollback of the disks',
+        load: () => import('./commands/cluster/claim-store.ts'),
+        isDestructive: true,
+      },
     ],
   },
   {
@@ -518,7 +524,7 @@ export const groups: readonly CommandGroup[] = [
   },
   {
     name: 'backup',
-    describe: 'Inspect the continuous backup',
+    describe: 'Inspect and manage the continuous backup',
     commands: [
       {
         usage: 'status',
@@ -532,6 +538,12 @@ export const groups: readonly CommandGroup[] = [
         describe: 'Restore a point into a temporary directory, start it and time it',
         load: () => import('./commands/backup/rehearse.ts'),
         hasGracefulShutdown: true,
+      },
+      {
+        usage: 'start-over',
+        describe: 'Begin again in a store that has lost all restore points',
+        load: () => import('./commands/backup/start-over.ts'),
+        isDestructive: true,
       },
     ],
   },

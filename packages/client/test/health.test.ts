@@ -34,6 +34,8 @@ function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport>
       handoverTimeoutMs: 0,
       sharedAddresses: [],
       damage: [],
+      foreignStoreObject: '',
+      tierGaps: [],
       droppedLogLines: 0,
       lastLogDropMs: 0,
       requiredSettings: [],

@@ -108,6 +108,11 @@ export function supportsRememberedSettings(image: Pick<ImageContents, 'features'
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/** Whether the metadata records the cluster's writes to the object store, and so can tell when the store differs (H12). */
+export function supportsStoreRecords(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

@@ -77,4 +77,16 @@ export interface ImageContents {
   readonly tierFolder: string | null;
   readonly backupId: string | null;
   readonly backupSequence: number;
+  readonly storeState: StoreState;
+}
+
+/** Whether the cluster may change its objects in the store (H12). */
+export interface StoreState {
+  /**
+   * Names an object that is ahead of the metadata, as after a rollback or in a copy of the cluster. While this is set, the
+   * cluster changes nothing in the store.
+   */
+  readonly foreignObject: string | null;
+  /** An operator has allowed the backup to continue after whichever restore point it finds. Its next point ends that. */
+  readonly acceptsAnyPoint: boolean;
 }

@@ -39,6 +39,8 @@ export function* recordsOf(image: ImageContents): Generator<MetadataRecord, void
   if (hasMirrorRecords(image)) yield* image.mirrors.toRecords();
   yield* image.tiers.toRecords();
   if (image.backupId !== null) yield { type: 'backup', backupId: image.backupId, pointSequence: image.backupSequence };
+  const { storeState } = image;
+  if (storeState.foreignObject !== null || storeState.acceptsAnyPoint) yield { type: 'storeState', ...storeState };
   if (image.nextProducerId > 0) {
     yield { type: 'producerIds', brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId };
   }

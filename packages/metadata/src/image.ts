@@ -9,7 +9,14 @@
 import { assert, expectDefined, type NodeId, type RaftIndex, type Term } from '@jackdaw/base';
 import { AccessImage } from './access/access-image.ts';
 import type { MetadataDelta } from './delta.ts';
-import { configKey, type BrokerRegistration, type ConfigResource, type SidelineReason, type TopicImage } from './image-parts.ts';
+import {
+  configKey,
+  type BrokerRegistration,
+  type ConfigResource,
+  type SidelineReason,
+  type StoreState,
+  type TopicImage,
+} from './image-parts.ts';
 import { recordsOf } from './image-records.ts';
 import { hasMirrorRecords, mirrorTopicFromConfigs, mirrorTopicKeys } from './mirrors/mirror-configs.ts';
 import { MirrorImage, mirrorTopicFromRecord } from './mirrors/mirror-image.ts';
@@ -65,6 +72,7 @@ export class MetadataImage {
    * the cluster's disks were rolled back.
    */
   backupSequence = 0;
+  storeState: StoreState = { foreignObject: null, acceptsAnyPoint: false };
   readonly #topicsById = new Map<string, TopicImage & { readonly partitions: Map<number, PartitionRegistration> }>();
   readonly #topicIdsByName = new Map<string, string>();
   /** Maps the normalized form of each topic name that contains `.` or `_` to the actual name. */
@@ -212,6 +220,12 @@ export class MetadataImage {
       case 'tierStore':
         if (delta !== undefined) delta.tiersChanged = true;
         return this.#tiers.replay(record);
+      case 'tierManifest':
+        return this.#tiers.replay(record);
+      case 'storeState':
+        if (delta !== undefined) delta.tiersChanged = true;
+        this.storeState = { foreignObject: record.foreignObject, acceptsAnyPoint: record.acceptsAnyPoint };
+        return;
       case 'backup':
         this.backupId = record.backupId;
         this.backupSequence = record.pointSequence;
@@ -233,6 +247,7 @@ export class MetadataImage {
     copy.tierFolder = this.tierFolder;
     copy.backupId = this.backupId;
     copy.backupSequence = this.backupSequence;
+    copy.storeState = this.storeState;
     for (const [id, topic] of this.#topicsById) copy.#topicsById.set(id, { ...topic, partitions: new Map(topic.partitions) });
     for (const [name, id] of this.#topicIdsByName) copy.#topicIdsByName.set(name, id);
     for (const [unified, name] of this.#collidingNames) copy.#collidingNames.set(unified, name);

@@ -41,6 +41,7 @@ export {
   supportedFeatures,
   supportsArrivalTimes,
   supportsOffsetJumps,
+  supportsStoreRecords,
   supportsRecopy,
   transactionVersionFeature,
 } from './features.ts';
@@ -186,3 +187,4 @@ export { canSpare } from './sideline.ts';
 export { incrementalChanges, replacingChanges } from './controller/alter-configs.ts';
 export { isRepartitionTopic, protectionError, TopicProtection } from './controller/topic-protection.ts';
 export { hasQueueConfigs, queueKindIn, queueOfTopic } from './queues.ts';
+export { anyRevision, type ManifestMark } from './tier-image.ts';

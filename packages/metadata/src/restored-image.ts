@@ -68,7 +68,8 @@ export function restoredImage(source: MetadataImage, layout: RestoreLayout): Met
 function isKept(record: MetadataRecord, layout: RestoreLayout): boolean {
   // Drop the tier and backup records. They name the backed-up cluster's objects in the store, which the new cluster would
   // otherwise write to and delete (H11).
-  if (['registerBroker', 'sideline', 'tier', 'tierStore', 'backup'].includes(record.type)) return false;
+  if (['registerBroker', 'sideline', 'tier', 'tierManifest', 'storeState', 'tierStore', 'backup'].includes(record.type))
+    return false;
   if (record.type === 'mirror' || record.type === 'mirrorTopic') return layout.dropsMirrors !== true;
   return record.type !== 'config' || isConfigKept(record, layout);
 }

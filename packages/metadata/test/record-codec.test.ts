@@ -61,6 +61,16 @@ const everyType: readonly MetadataRecord[] = [
   brokerRegistrationChange(1, 2, { fenced: -1, cordonedLogDirs: [testUuid('D', 1)] }),
   brokerRegistrationChange(1, 2, { machine: 'kafka-1', instance: 3 }),
   { type: 'noOp' },
+  {
+    type: 'tierManifest',
+    topicId: testUuid('T', 1),
+    partition: 2,
+    leaderEpoch: 3,
+    revision: 4,
+    startOffset: 5,
+    endOffset: 2 ** 40,
+  },
+  { type: 'storeState', foreignObject: 'a manifest', acceptsAnyPoint: true },
   { type: 'clearElr', topicName: '' },
   {
     type: 'accessControlEntry',

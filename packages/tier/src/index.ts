@@ -5,6 +5,7 @@
  */
 export { TierFormatError } from './envelope.ts';
 export { endOfEpoch, epochAt, epochsBetween, joinEpochs, type EpochStart } from './epoch-history.ts';
+export { lastGapOf, type TierGap } from './gaps.ts';
 export {
   claimManifest,
   divergenceOf,

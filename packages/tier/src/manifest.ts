@@ -59,7 +59,7 @@ export interface Manifest {
   readonly copiedEndOffset: Offset;
   /** The leader epochs from the start offset to {@link tierEndOf}. */
   readonly epochs: readonly EpochStart[];
-  /** In offset order, without overlaps. There is a gap where records were deleted from disk before the tier could have them. */
+  /** In offset order, without overlaps. A gap means that records are lost (`gaps.ts`). */
   readonly pieces: readonly Piece[];
   readonly retired: readonly RetiredPiece[];
 }

@@ -33,6 +33,8 @@ const empty: DescribeHealthResponse = {
   peers: [],
   sharedAddresses: [],
   damage: [],
+  foreignStoreObject: '',
+  tierGaps: [],
   droppedLogLines: 0,
   lastLogDropMs: 0,
   requiredSettings: [],

@@ -174,6 +174,7 @@ function createTier(
   if (!hasTier(config)) return missingTier(image, (message) => log.warnRateLimited({}, message));
   const broker: TieringBroker = {
     nodeId: config.nodeId,
+    incarnationId: environment.incarnationId,
     folder: () => image().tierFolder ?? logManager.clusterId,
     view: config.view,
     limits: environment.limits,

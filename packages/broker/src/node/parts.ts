@@ -94,7 +94,15 @@ export function assembleNode(environment: NodeEnvironment, { logManager, registr
   const maintenance = createMaintenance(environment, coreServices, replica, features);
   const ignoredConfigs = new IgnoredConfigs(environment.config.nodeId, environment.config.view);
   core.metadata.subscribe((delta, image) => ignoredConfigs.onMetadata(delta, image));
-  const monitor = new HealthMonitor({ ...node, ...watches, services: coreServices, replica, maintenance, ignoredConfigs });
+  const monitor = new HealthMonitor({
+    ...node,
+    ...watches,
+    services: coreServices,
+    replica,
+    features,
+    maintenance,
+    ignoredConfigs,
+  });
   const validationPool = createValidationPool(environment);
   const appender = createAppender(coreServices, { replica, contact, features, validationPool, appendQueues });
   const services: BrokerServices = {

@@ -50,6 +50,7 @@ export interface ReplicaCoreOptions {
   readonly logManager: LogManager;
   readonly traffic: TrafficCounters;
   readonly clusterId: string;
+  readonly incarnationId: string;
   readonly image: () => MetadataImage;
   readonly controller: ControllerClient;
   readonly brokerEpoch: () => number;
@@ -258,6 +259,11 @@ export class ReplicaCore {
       haveReassignmentsPriority: () => haveReassignmentsPriority(config.view),
       mayAppend: this.#options.mayAppend,
       canRecopy: () => supportsRecopy(image()),
+      tieredEndOffset: ({ topicId, partition }) => {
+        // Until this process has registered, the metadata may still be catching up, and have an earlier end.
+        const isRegistered = image().brokers.get(config.nodeId)?.incarnationId === this.#options.incarnationId;
+        return isRegistered ? (image().tiers.manifestOf(topicId, partition)?.endOffset ?? 0) : 0;
+      },
       broker: (id, replica) => replicaBrokerStateOf(image(), id, replica, this.topicConfigs),
       follow: (partition, follower) => this.replication.follow(partition, follower),
       unfollow: (partition) => this.replication.unfollow(partition),

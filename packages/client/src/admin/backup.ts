@@ -15,6 +15,8 @@ export interface BackupStatus {
   readonly newestPoint: NewestPoint | null;
   /** The partitions whose records are still being uploaded for the next point. */
   readonly pendingPartitions: number | null;
+  /** The cluster has made restore points, but the store has none. */
+  readonly arePointsMissing: boolean;
   readonly problems: readonly string[];
 }
 
@@ -39,6 +41,7 @@ export async function describeBackup(cluster: Cluster): Promise<BackupStatus> {
     retentionMs: body.retentionMs,
     newestPoint: point < 0 ? null : { point, timeMs: body.pointTimeMs, ageMs: body.pointAgeMs, sizeBytes: body.pointBytes },
     pendingPartitions: pendingPartitions < 0 ? null : pendingPartitions,
+    arePointsMissing: body.arePointsMissing,
     problems: body.problems.map((problem) => `backup ${problem}`),
   };
 }

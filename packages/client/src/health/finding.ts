@@ -24,6 +24,8 @@ export type FindingKind =
   | 'full_disk'
   | 'low_disk'
   | 'damaged_data'
+  | 'tier_gap'
+  | 'store_ahead'
   | 'dropped_logs'
   | 'ignored_config'
   | 'config_mismatch'

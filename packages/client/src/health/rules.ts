@@ -9,6 +9,7 @@ import { brokersNamed, failedDiskRemedy, partitionsHave, type HealthFinding, typ
 import { droppedLogFindings } from './log-rules.ts';
 import type { PartitionProblems } from './partition-problems.ts';
 import { sickBrokerRemedy, sickBrokerText } from './sick-broker-text.ts';
+import { storeFindings } from './store-rules.ts';
 import type { HealthSurvey, NodeReport } from './survey.ts';
 import { symptomFindings } from './symptom-rules.ts';
 
@@ -37,6 +38,7 @@ export function assessHealth(facts: HealthFacts): HealthFinding[] {
     ...nodeFindings(facts),
     ...[...directoriesOf(facts)].flatMap(([nodeId, directories]) => directories.flatMap((one) => diskFindings(nodeId, one))),
     ...damageFindings(reports),
+    ...storeFindings(reports),
     ...droppedLogFindings(reports),
     ...ignoredConfigFindings(reports),
     ...configMismatchFindings(reports),

@@ -5,7 +5,9 @@
  * would continue its predecessor's backup, and delete it once the window had passed.
  */
 import type { ConfirmBackupRequest, ConfirmBackupResponseDraft } from '@jackdaw/protocol';
+import { supportsStoreRecords } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
+import type { MetadataRecord } from '../records.ts';
 import { noError, type ApiError } from './api-error.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
@@ -14,15 +16,15 @@ export function confirmBackup(
   { proposedId, pointSequence }: ConfirmBackupRequest,
   { nextIndex }: ControllerContext,
 ): OperationResult<ConfirmBackupResponseDraft> {
-  // Never lower the restore point sequence number, because the request may come from a former backup leader that is behind. The
-  // exception is 1, which means that the backup starts over in an empty store.
-  const latest = pointSequence === 1 ? 1 : Math.max(pointSequence, image.backupSequence);
+  // Never lower the restore point sequence number, because the request may come from a former backup leader that is behind.
+  // Below `jackdaw.version` 8, which has a command for that, 1 means that the backup starts over in an empty store.
+  const latest = pointSequence === 1 && !supportsStoreRecords(image) ? 1 : Math.max(pointSequence, image.backupSequence);
   // The record is written even if it changes nothing. Only a commit shows that this controller has not been replaced.
-  return {
-    records: [{ type: 'backup', backupId: image.backupId ?? proposedId, pointSequence: latest }],
-    response: { ...noError, metadataOffset: nextIndex },
-    events: [],
-  };
+  const records: MetadataRecord[] = [{ type: 'backup', backupId: image.backupId ?? proposedId, pointSequence: latest }];
+  if (pointSequence > 0 && image.storeState.acceptsAnyPoint) {
+    records.push({ type: 'storeState', ...image.storeState, acceptsAnyPoint: false });
+  }
+  return { records, response: { ...noError, metadataOffset: nextIndex }, events: [] };
 }
 
 export function failedConfirmBackup(error: ApiError): ConfirmBackupResponseDraft {

@@ -9,6 +9,8 @@ import {
   allocateNodeIdKey,
   confirmBackupKey,
   registerFirstUsersKey,
+  recordManifestKey,
+  reportStoreAheadKey,
   updateTiersKey,
   ApiKey,
   type AllocateNodeIdRequest,
@@ -78,6 +80,7 @@ import {
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { failedRegisterFirstUsers, registerFirstUsers } from './register-first-users.ts';
 import { describeSickBrokers, failedDescribeSickBrokers, failedSidelineBroker, sidelineBroker } from './sideline-requests.ts';
+import { alterStore, failedStoreRequest, recordManifest, reportStoreAhead } from './store-records.ts';
 import { failedUpdateTiers, updateTiers } from './tiers.ts';
 import { failedUnregisterBroker, prepareUnregistration, unregisterBroker } from './unregister-broker.ts';
 import { failedUpdateFeatures, updateFeatures } from './update-features.ts';
@@ -134,6 +137,9 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   [ApiKey.ImportUsers, atomic<ImportUsersRequest>(importUsers, failedImportUsers)],
   [ApiKey.AlterMirrorTopics, divisible<AlterMirrorTopicsRequest>(alterMirrorTopics, failedAlterMirrorTopics)],
   [updateTiersKey, divisible<UpdateTiersRequest>(updateTiers, failedUpdateTiers)],
+  [recordManifestKey, atomic(recordManifest, failedStoreRequest)],
+  [reportStoreAheadKey, atomic(reportStoreAhead, failedStoreRequest)],
+  [ApiKey.AlterStore, divisible(alterStore, failedStoreRequest)],
   [ApiKey.SidelineBroker, atomic<SidelineBrokerRequest>(sidelineBroker, failedSidelineBroker)],
   [ApiKey.DescribeSickBrokers, atomic(describeSickBrokers, failedDescribeSickBrokers)],
   [confirmBackupKey, atomic<ConfirmBackupRequest>(confirmBackup, failedConfirmBackup)],

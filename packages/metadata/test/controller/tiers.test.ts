@@ -1,8 +1,17 @@
 /** Tests when the controller lets a topic enable its tier, and how it tracks the objects of tiers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ApiKey, ErrorCode, updateTiersKey, type IncrementalAlterConfigsResponse } from '@jackdaw/protocol';
-import { decodeSnapshot, encodeSnapshot, supportedFeatures, tierCapability } from '../../src/index.ts';
+import {
+  ApiKey,
+  confirmBackupKey,
+  ErrorCode,
+  recordManifestKey,
+  reportStoreAheadKey,
+  storeActions,
+  updateTiersKey,
+  type IncrementalAlterConfigsResponse,
+} from '@jackdaw/protocol';
+import { anyRevision, decodeSnapshot, encodeSnapshot, supportedFeatures, tierCapability } from '../../src/index.ts';
 import { TestController } from '../fixtures.ts';
 
 const withStore = { features: [...supportedFeatures, tierCapability] };
@@ -46,4 +55,54 @@ test("H6: a generation is remembered until a broker has purged it from the clust
   assert.equal(cluster.image.tiers.deleting.size, 2);
   report('first', deleting);
   assert.deepEqual([cluster.image.tiers.isEmpty, cluster.image.tiers.storeId], [true, null]);
+});
+
+function newTieredCluster() {
+  const cluster = newCluster();
+  alter(cluster, on);
+  const [topicId = '', generation] = [...cluster.image.tiers.active][0] ?? [];
+  const record = (revision: number, endOffset: number, leaderEpoch = 0): unknown => {
+    const request = { topicId, generation, partition: 0, leaderEpoch, revision, startOffset: 0, endOffset };
+    return (cluster.handle(recordManifestKey, request).response as { errorCode: ErrorCode }).errorCode;
+  };
+  return { cluster, record, mark: () => cluster.image.tiers.manifestOf(topicId, 0) };
+}
+
+test("H12: only the current leader's latest request changes the record of a manifest, which ends with the tier", () => {
+  const { cluster, record, mark } = newTieredCluster();
+  record(2, 100);
+  record(2, 50);
+  record(1, 50);
+  assert.equal(record(3, 150, 1), ErrorCode.FENCED_LEADER_EPOCH);
+  assert.deepEqual(mark(), { leaderEpoch: 0, revision: 2, startOffset: 0, endOffset: 100 });
+  for (const configs of [off, on]) alter(cluster, configs);
+  assert.equal(record(3, 150), ErrorCode.FENCED_LEADER_EPOCH);
+  assert.equal(mark(), null);
+});
+
+test('H12: a store that is ahead stops all manifests until it is claimed, also after a snapshot', () => {
+  const { cluster, record, mark } = newTieredCluster();
+  record(2, 100);
+  cluster.handle(ApiKey.AlterStore, { action: storeActions.claim });
+  assert.equal(mark()?.revision, 2);
+  cluster.handle(reportStoreAheadKey, { foreignObject: 'a point' });
+  assert.equal(record(3, 100), ErrorCode.INVALID_REQUEST);
+  for (const copy of [cluster.image.clone(), decodeSnapshot(encodeSnapshot(cluster.image), { index: 1, term: 1 })]) {
+    assert.deepEqual([...copy.tiers.toRecords()], [...cluster.image.tiers.toRecords()]);
+    assert.equal(copy.storeState.foreignObject, 'a point');
+  }
+  cluster.handle(ApiKey.AlterStore, { action: storeActions.claim });
+  assert.deepEqual([mark()?.revision, mark()?.endOffset], [anyRevision, 100]);
+  assert.equal(record(9, 100), ErrorCode.NONE);
+  assert.equal(mark()?.revision, 9);
+});
+
+test('H12: only an operator lowers the number of the restore points', () => {
+  const cluster = newCluster();
+  const confirm = (pointSequence: number): unknown => cluster.handle(confirmBackupKey, { proposedId: 'ab', pointSequence });
+  for (const pointSequence of [5, 1]) confirm(pointSequence);
+  assert.equal(cluster.image.backupSequence, 5);
+  cluster.handle(ApiKey.AlterStore, { action: storeActions.startBackupOver });
+  confirm(1);
+  assert.deepEqual([cluster.image.backupSequence, cluster.image.storeState.acceptsAnyPoint], [1, false]);
 });

@@ -106,6 +106,7 @@ export * from './own-share-backlog.ts';
 export * from './own-share-records.ts';
 export * from './own-share-locks.ts';
 export * from './own-sidelining.ts';
+export * from './own-store.ts';
 export * from './own-tiers.ts';
 export * from './own-topic-growth.ts';
 export * from './own-topic-usage.ts';

@@ -78,7 +78,7 @@ export const cutBackupResponse = message(
       endOffset: int64,
       /** The size of the log on the leader's disk. */
       sizeBytes: int64,
-      /** The tier's manifest is lost, so the log start offset is unknown and `startOffset` is 0. */
+      /** The tier's manifest is lost or has a gap, so `startOffset` may be unknown. */
       isTierLost: tagged(0, boolean),
     }),
   },
@@ -171,6 +171,8 @@ export const describeBackupResponse = message(
     /** The partitions whose records are still being uploaded for the next point. */
     pendingPartitions: int32,
     problems: array(string),
+    /** The cluster has made restore points, but the store has none. */
+    arePointsMissing: tagged(0, boolean),
   },
 );
 export type DescribeBackupResponse = Body<typeof describeBackupResponse>;

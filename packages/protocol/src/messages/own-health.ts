@@ -110,6 +110,10 @@ export const describeHealthResponse = message(
         groups: array({ value: nullable(string), brokerIds: array(int32) }),
       }),
     ),
+    /** The object that shows the store to be ahead of the cluster's metadata, or empty. */
+    foreignStoreObject: tagged(30, string),
+    /** Some of the led partitions whose tier lacks records. `topic` is null if the user may not describe it. */
+    tierGaps: tagged(31, array({ topic: nullable(string), partition: int32, startOffset: int64, endOffset: int64 })),
     /** Some of the stored configs that brokers ignore, because their values are invalid. */
     ignoredConfigs: tagged(
       8,

@@ -79,6 +79,7 @@ import { describeLimitsHandler } from '../describe-limits.ts';
 import { describePrincipalHandler } from '../describe-principal.ts';
 import { describeSickBrokersHandler, sidelineBrokerHandler } from '../sidelining.ts';
 import { importUsersHandler } from '../import-users.ts';
+import { alterStoreHandler } from '../alter-store.ts';
 import { describeBackupHandler } from '../../features/backup/api/describe-backup.ts';
 import { describeMirrorSourceHandler, fetchMirrorSourceHandler } from '../../features/mirror/api/mirror-source.ts';
 import { alterMirrorTopicsHandler, describeMirrorsHandler } from '../../features/mirror/api/mirrors.ts';
@@ -191,6 +192,7 @@ export const handlers: readonly ApiHandler[] = [
   describeGroupLagHandler,
   describeLagHistoryHandler,
   describeBackupHandler,
+  alterStoreHandler,
   describeClientsHandler,
   describeTopicUsageHandler,
   validateDeletionHandler,

@@ -7,6 +7,7 @@
 import { maxOf } from '@jackdaw/base';
 import type { ReadOptions, ReadResult } from '@jackdaw/log';
 import { ErrorCode, isError } from '@jackdaw/protocol';
+import { lastGapOf } from '@jackdaw/tier';
 import type { RemoteDelay, RemoteSearch } from '../replica/remote-log.ts';
 import type { LeaderPartition } from '../replica/topic-lookup.ts';
 import type { SearchResult } from './timestamp-searches.ts';
@@ -51,10 +52,19 @@ export async function searchBothTiers(search: TierSearch, timestampMs: number, s
   for (;;) {
     const { localLogStartOffset } = bounds;
     const tiered = hasRemoteRecords(search) ? await searchRemote(search, { timestampMs, fromOffset: 0 }) : null;
-    if (tiered !== null) return tiered;
+    if (tiered !== null) return unlessAfterGap(search, tiered);
     const local = await search.run(searchLocal);
-    if (!haveRecordsMoved(search, localLogStartOffset)) return local;
+    if (!haveRecordsMoved(search, localLogStartOffset)) return unlessAfterGap(search, local);
   }
+}
+
+/** If the first record after a gap in the tier matches, the lost records may match too, and the consumer would skip them (H4). */
+function unlessAfterGap({ replica: { remote, bounds } }: TierSearch, result: SearchResult): SearchResult {
+  const manifest = remote?.manifest ?? null;
+  if (manifest === null || isError(result)) return result;
+  const offset = result?.offset ?? bounds.logEndOffset;
+  const isAfterGap = offset <= bounds.localLogStartOffset && lastGapOf(manifest, offset)?.endOffset === offset;
+  return isAfterGap ? ErrorCode.KAFKA_STORAGE_ERROR : result;
 }
 
 /** Finds the first record with the largest timestamp. */

@@ -14,6 +14,7 @@ export type RemoteDelay =
   | { readonly kind: 'pending'; readonly whenReady: Promise<void> }
   /** The last attempt failed, or this replica cannot use the store. The records still exist (H4). */
   | { readonly kind: 'unavailable' }
+  /** The records are corrupt, or the tier has a gap in their place. */
   | { readonly kind: 'corrupt' };
 
 export type RemoteRead =
@@ -31,17 +32,17 @@ export interface RemoteSearch {
 
 export type RemoteMatch = { readonly kind: 'searched'; readonly match: TimestampOffset | null } | RemoteDelay;
 
-/** The reason why a leader does not have its manifest. */
+/** The reason why a leader does not have a complete manifest. */
 export interface ManifestFailure {
   readonly reason: string;
-  /** True if the store works, and the manifest is missing or corrupt. Only an operator can repair that. */
+  /** True if the store works, and the manifest is missing, corrupt or has a gap. Only an operator can repair that. */
   readonly isLost: boolean;
 }
 
 export interface RemoteLog {
-  /** Null on a follower, and until the leader has written the manifest in its epoch. */
+  /** Null on a follower, and until the leader has written the manifest in its epoch, or has found it incomplete. */
   readonly manifest: Manifest | null;
-  /** Null if there is a manifest, and during the first attempt to get it. */
+  /** Null if there is a complete manifest, and during the first attempt to get it. */
   readonly manifestFailure: ManifestFailure | null;
   /** Reads from an offset below the local log start offset. `owner` is the user whose share of the cache the read uses. */
   read(options: ReadOptions, owner: string): RemoteRead;

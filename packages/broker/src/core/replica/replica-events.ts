@@ -47,6 +47,8 @@ export interface ReplicaEvents {
   onQuarantined(name: string, keptAs: string | null, reason: string): void;
   /** The partition's only replica had no log, and has taken back the stray directory at `path`. */
   onStrayRestored(partition: Partition, path: string, log: LogExtent): void;
+  /** A new leader's log was empty, and now starts at the end of the partition's tiered records. */
+  onContinuedAfterTier(partition: Partition, offset: Offset): void;
   /** Stray directories hold records of this partition, but the replica uses another log. */
   onStraysUnused(partition: Partition, paths: readonly string[], log: LogExtent): void;
 }

@@ -38,6 +38,8 @@ export interface ReplicaManagerOptions extends ReplicaLogsOptions {
   readonly mayAppend: () => boolean;
   /** Whether every broker can copy a compacted log afresh when its leader asks for that (B21). */
   readonly canRecopy: () => boolean;
+  /** Returns the end of the partition's records in the object store, or 0 if the metadata knows of none. */
+  readonly tieredEndOffset: (partition: Partition) => Offset;
   readonly follow: (partition: Partition, follower: PartitionFollower) => void;
   readonly unfollow: (partition: Partition) => void;
   readonly followerDurable: (partition: Partition) => void;
@@ -484,7 +486,25 @@ export class ReplicaManager implements PartitionHost {
       this.#options.events.onFailure(localReplica, new Error(text));
       return;
     }
-    this.#becomeLeader(localReplica, log, state);
+    if (this.#skipTieredRecords(localReplica, log)) this.#becomeLeader(localReplica, log, state);
+  }
+
+  /**
+   * Makes a log that has never had a record, as on a replaced disk, start after the partition's tiered records. New records would
+   * otherwise take their offsets (H3). Returns false if the log has failed.
+   */
+  #skipTieredRecords(localReplica: Partition, log: PartitionLog): boolean {
+    const offset = log.logEndOffset === 0 ? this.#options.tieredEndOffset(localReplica) : 0;
+    if (offset === 0) return true;
+    try {
+      log.truncateFullyAndStartAt(offset);
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      this.onStorageFailure(localReplica, error);
+      return false;
+    }
+    this.#options.events.onContinuedAfterTier(localReplica, offset);
+    return true;
   }
 
   #becomeLeader(localReplica: Partition, log: PartitionLog, state: PartitionState): void {

@@ -1,5 +1,5 @@
 /** Declares how each client API is audited. A test fails for an API that is in neither table. */
-import { ApiKey, apis, clusterResourceName } from '@jackdaw/protocol';
+import { ApiKey, apis, clusterResourceName, storeActions } from '@jackdaw/protocol';
 import { auditRule, change, detail, item, type AuditRule } from './audit-rule.ts';
 import { configRules } from './config-rules.ts';
 import { groupRules } from './group-rules.ts';
@@ -33,6 +33,12 @@ export const auditRules: ReadonlyMap<number, AuditRule> = new Map([
     },
   }),
   auditRule(apis.removeRaftVoter, { items: ({ voterId }) => [item('broker', voterId)] }),
+  auditRule(apis.alterStore, {
+    items: ({ action }) => {
+      const name = Object.entries(storeActions).find(([, value]) => value === action)?.[0] ?? String(action);
+      return [item('cluster', clusterResourceName, [detail('action', name)])];
+    },
+  }),
   auditRule(apis.sidelineBroker, {
     items: ({ brokerId, isSidelined }, { image }) => {
       const registration = image().brokers.get(brokerId);

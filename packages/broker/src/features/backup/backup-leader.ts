@@ -65,8 +65,12 @@ export class BackupLeader {
     return this.#upload?.pendingPartitions ?? 0;
   }
 
+  get arePointsMissing(): boolean {
+    return this.#chain?.arePointsMissing ?? false;
+  }
+
   get problems(): string[] {
-    const ofRounds = this.#failures > toleratedFailures ? this.#roundProblem : null;
+    const ofRounds = this.#failures > toleratedFailures || this.arePointsMissing ? this.#roundProblem : null;
     return [ofRounds, this.#keyProblem, this.#collectionProblem].filter((problem) => problem !== null);
   }
 
@@ -115,6 +119,8 @@ export class BackupLeader {
     try {
       const chain = await this.#syncChain();
       const entries = await withCut(this.#broker, this.#peers, chain.sequenceToRecord, (cut) => this.#makePoint(chain, cut));
+      // Record at once that the backup has a point, so that an empty store is no longer taken for a new one.
+      if (chain.sequenceToRecord === 2) await this.#peers.confirmMetadata(chain.sequenceToRecord);
       this.#startedMs = startedMs;
       this.#failures = 0;
       if (this.#isCollectionDue && this.#broker.mayDeleteByAge()) void this.#collect(chain);
@@ -178,7 +184,7 @@ export class BackupLeader {
         nowMs: retentionNowMs(),
         windowMs: view.number('jackdaw.backup.retention.ms'),
         needed: chain.bundles(),
-        shouldContinue: () => !this.#isClosed,
+        shouldContinue: () => !this.#isClosed && this.#broker.image().storeState.foreignObject === null,
       });
       const [first] = (this.#missingBundles = missing);
       if (first !== undefined) {

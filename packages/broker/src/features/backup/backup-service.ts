@@ -181,6 +181,7 @@ export class BackupService implements BrokerFeature {
       ...point,
       pointAgeMs,
       pendingPartitions,
+      arePointsMissing: this.#leader?.arePointsMissing ?? reported?.arePointsMissing ?? false,
       problems: isLate ? [describeDelay(waitedMs, pendingPartitions)] : problems,
     };
   }

@@ -188,7 +188,7 @@ export class LocalRound {
  * the tiered records. Any other failure to get the manifest may be temporary, and throws.
  */
 function checkTier({ name, remote, bounds }: Partition): 'usable' | 'lost' {
-  const failure = bounds.reportedLogStartOffset < 0 ? (remote?.manifestFailure ?? null) : null;
+  const failure = bounds.localLogStartOffset > 0 ? (remote?.manifestFailure ?? null) : null;
   if (failure === null) return 'usable';
   if (failure.isLost) return 'lost';
   throw new Error(`the tier of partition ${name} is unavailable: ${failure.reason}`);

@@ -4,11 +4,14 @@
  * Each point is written with `If-None-Match`, under the number after its predecessor's. If two brokers both act as the leader,
  * one of them fails, and continues from the other's point. The metadata records only the latest number. A point of a
  * later quorum generation is never continued, because the voters that it has replaced may still form a cluster of their own.
+ *
+ * From `jackdaw.version` 8, the backup waits for an operator if the store has a later number, or has lost all points (H12).
  */
 import { Slices } from '@jackdaw/base';
-import { encodeSnapshotInSteps, type MetadataImage } from '@jackdaw/metadata';
+import { encodeSnapshotInSteps, supportsStoreRecords, type MetadataImage } from '@jackdaw/metadata';
 import { checkConditionalWrites } from '@jackdaw/store';
 import { describeLaterGeneration, generationOf } from '../../core/quorum/generation.ts';
+import { failAsStoreIsAhead, storeAheadProblem } from '../../core/quorum/store-ahead.ts';
 import { isBackupError } from './points/backup-error.ts';
 import type { BackupFolder, ListedPoint } from './points/backup-folder.ts';
 import type { BackupKey } from './points/backup-key.ts';
@@ -27,6 +30,8 @@ export class PointChain {
   readonly folder: BackupFolder;
   /** The header of the newest restore point. Null if there is none, or if it is corrupt. */
   newest: PointHeader | null = null;
+  /** Whether the last look at the store found no restore point, although the cluster has made some. */
+  arePointsMissing = false;
   readonly #broker: BackupBroker;
   #head: ListedPoint | null = null;
   #partitions = new Map<string, TrackedPartition>();
@@ -55,9 +60,12 @@ export class PointChain {
     return this.#isHeadUnknown ? 0 : this.nextSequence;
   }
 
-  /** Loads the store's newest restore point, unless it is already the one in memory. Rejects with StoreError. */
+  /** Loads the store's newest restore point, unless it is already the one in memory. Rejects if the backup cannot continue. */
   async sync(catchUpMetadata: () => Promise<void>): Promise<void> {
+    const aheadProblem = storeAheadProblem(this.#broker.image());
+    if (aheadProblem !== null) throw new Error(aheadProblem);
     if (!(await this.#isCurrent())) await this.#load(catchUpMetadata);
+    this.#expectPoints();
     if (this.#hasConditionalWrites) return;
     // Name the test object like a bundle, so that garbage collection deletes it if the check is interrupted.
     const id = Math.floor(this.#broker.random.float() * bundleIdBound);
@@ -134,6 +142,17 @@ export class PointChain {
     }
   }
 
+  /** The metadata gets a point's number before the store gets the point, so only a number above 1 proves that there was one. */
+  #expectPoints(): void {
+    const image = this.#broker.image();
+    this.arePointsMissing = this.#head === null && image.backupSequence > 1 && supportsStoreRecords(image);
+    if (!this.arePointsMissing) return;
+    throw new Error(
+      `${this.folder.store.url} has none of the points of backup ${this.folder.backupId}. Mount the store, or correct ` +
+        'jackdaw.store.url. If the points are lost, run `jackdaw backup start-over`',
+    );
+  }
+
   async #isCurrent(): Promise<boolean> {
     const head = this.#head;
     let hasHead = head === null;
@@ -148,9 +167,14 @@ export class PointChain {
     const head = await this.folder.newestPoint();
     const point = head && (await this.#readIfIntact(head.sequence));
     if (head !== null) this.#expectOwnGeneration(point?.header ?? (await this.#newestIntactHeader()));
-    if (head === null) this.#broker.warn(`the restore points have disappeared from ${this.folder.store.url}; starting over`);
+    if (head === null) this.#broker.warn(`the restore points have disappeared from ${this.folder.store.url}`);
     await catchUpMetadata();
-    this.#isHeadUnknown = head !== null && head.sequence > this.#broker.image().backupSequence;
+    const image = this.#broker.image();
+    const isAhead = head !== null && head.sequence > image.backupSequence;
+    if (isAhead && supportsStoreRecords(image) && !image.storeState.acceptsAnyPoint) {
+      await failAsStoreIsAhead(this.#broker.controller, `it has a newer ${this.folder.pointKey(head.sequence)}`);
+    }
+    this.#isHeadUnknown = isAhead;
     if (this.#isHeadUnknown) this.#broker.warn(unknownHeadWarning);
     const timeMs = point?.header.timeMs ?? 0;
     const backups = this.#isHeadUnknown ? [] : (point?.partitions ?? []);

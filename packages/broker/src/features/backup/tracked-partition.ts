@@ -121,6 +121,10 @@ export class TrackedPartition implements PartitionBackup {
         this.isUrgent = true;
         return `records of partition ${name} were deleted before they were uploaded`;
       default:
+        if (cut.isTierLost && result.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
+          const problem = `has a gap, and the backup lacks offset ${range.fromOffset}`;
+          return `the tier of partition ${name} ${problem}; see \`jackdaw cluster health\``;
+        }
         if (cut.isTierLost && result.errorCode === ErrorCode.OFFSET_NOT_AVAILABLE) {
           const problem = `has lost its manifest, and the backup lacks offset ${range.fromOffset}`;
           return `the tier of partition ${name} ${problem}; restore the manifest, or turn the topic's tier off`;

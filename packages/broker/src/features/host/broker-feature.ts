@@ -23,6 +23,14 @@ export type DeletionLimit =
   /** `offset` is the new log start offset, and at most the requested one. */
   { readonly kind: 'allowed'; readonly offset: Offset } | { readonly kind: 'rejected'; readonly errorCode: ErrorCode };
 
+/** Records that a led partition should have, and for which its readers get a storage error. */
+export interface MissingRecords {
+  readonly topic: string;
+  readonly partition: number;
+  readonly startOffset: Offset;
+  readonly endOffset: Offset;
+}
+
 export interface BrokerFeature {
   /** The tasks that run while this broker leads a partition. The broker refreshes and closes them. */
   readonly leaderTasks?: Pick<LeaderTasks<unknown, LeaderTask>, 'refresh' | 'close'>;
@@ -40,6 +48,8 @@ export interface BrokerFeature {
   onDiskFull?(): void;
   /** Returns the problems that /health/ready lists. They do not make the broker unready. */
   warnings?(): readonly string[];
+  /** Returns the ranges that the cluster's health lists as missing. */
+  missingRecords?(): readonly MissingRecords[];
   /** Called once for each scrape of /metrics. */
   metrics?(): FeatureMetrics;
   /** Called once at shutdown, after the clients have been disconnected and the leader tasks aborted. */

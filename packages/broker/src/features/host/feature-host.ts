@@ -5,7 +5,7 @@ import type { ChooseChecks } from '../../core/append/topic-checks.ts';
 import type { FeatureMetrics } from '../../runtime/metrics/family.ts';
 import type { Partition } from '../../core/replica/partition.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
-import type { BrokerFeature, DeletionLimit, RequestedDeletion } from './broker-feature.ts';
+import type { BrokerFeature, DeletionLimit, MissingRecords, RequestedDeletion } from './broker-feature.ts';
 
 /** The restrictions that features place on clients' changes to a topic. */
 export type TopicRestrictions = Pick<FeatureHost, 'limitDeletion' | 'checkNewPartitions'>;
@@ -59,6 +59,10 @@ export class FeatureHost {
 
   warnings(): string[] {
     return this.#features.flatMap((feature) => feature.warnings?.() ?? []);
+  }
+
+  missingRecords(): MissingRecords[] {
+    return this.#features.flatMap((feature) => feature.missingRecords?.() ?? []);
   }
 
   metrics(): FeatureMetrics[] {

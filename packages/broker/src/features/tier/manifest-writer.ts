@@ -6,10 +6,14 @@
  * again, because the write may have succeeded. If that write reaches the store even later, either it or the next write fails its
  * condition.
  *
- * The manifest can also have a later epoch because the cluster's disks were restored from an older copy. The leader takes such a
- * manifest over if, after reading it, the quorum confirms that the leader's own epoch is still current. A successor then cannot
- * have written that version, and if one writes afterwards, this leader's conditional write fails.
+ * The metadata gets each revision before the store does, and the manifest's offsets afterwards (H12). A leader builds neither on
+ * a manifest that is ahead of the metadata, nor on one that lacks records which have left the disk. Both wait for an operator.
+ *
+ * A manifest is ahead only if, after it was read, the quorum confirms that the leader's own epoch is still current. A successor
+ * then cannot have written that version, and if one writes afterwards, this leader's conditional write fails. Below
+ * `jackdaw.version` 8, the metadata records nothing, and the leader takes such a manifest over.
  */
+import { anyRevision, type ManifestMark } from '@jackdaw/metadata';
 import { crc32c } from '@jackdaw/protocol';
 import {
   claimManifest,
@@ -17,6 +21,8 @@ import {
   encodeManifest,
   manifestKeyOf,
   parsePieceKey,
+  tierEndOf,
+  withStart,
   type LeaderLog,
   type Manifest,
 } from '@jackdaw/tier';
@@ -25,6 +31,19 @@ import { TaskQueue } from '../../runtime/time/task-queue.ts';
 import { findDivergence, type ComparedTiers } from './find-divergence.ts';
 import { asBuffer, isStoreError } from './tier-store.ts';
 
+type Recorded = Omit<ManifestMark, 'leaderEpoch'>;
+
+/** The metadata's record of one partition's manifest. */
+export interface ManifestRegistry {
+  /** False below `jackdaw.version` 8. */
+  isEnabled(): boolean;
+  mark(): ManifestMark | null;
+  /** Resolves once the metadata has committed the change. Rejects if the leader epoch has ended. */
+  record(recorded: Recorded): Promise<void>;
+  /** Stops the cluster's writes to the store, and rejects. */
+  failAsAhead(): Promise<never>;
+}
+
 /** The signal is aborted when the leader epoch ends. */
 export interface ManifestWriterOptions extends ComparedTiers {
   /** Runs a manifest change under the broker-wide limit on concurrent changes. */
@@ -32,6 +51,7 @@ export interface ManifestWriterOptions extends ComparedTiers {
   readonly leaderLog: () => LeaderLog;
   /** Asks the quorum whether the leader epoch is still the partition's latest. */
   readonly isStillLeader: () => Promise<boolean>;
+  readonly registry: ManifestRegistry;
   readonly onChanged: (manifest: Manifest) => void;
   /** Called before a write that gives up the tiered records in [startOffset, endOffset). */
   readonly onDiverged: (startOffset: number, endOffset: number) => void;
@@ -67,6 +87,9 @@ export class ManifestWriter {
   #confirmedCrc: number | null = null;
   #unconfirmedCrcs: readonly number[] = [];
   #isLost = false;
+  #incomplete: Manifest | null = null;
+  /** What this leader last recorded in the metadata. */
+  #recorded: Recorded | null = null;
 
   constructor(options: ManifestWriterOptions) {
     this.#options = options;
@@ -78,6 +101,19 @@ export class ManifestWriter {
    */
   get current(): Manifest | null {
     return this.#current;
+  }
+
+  /**
+   * What is left of a manifest that lacks records which the metadata knows to be tiered. It serves reads, and stays unchanged in
+   * the store, so that an operator can still put the complete one in its place.
+   */
+  get incomplete(): Manifest | null {
+    return this.#incomplete;
+  }
+
+  /** Whether the metadata could record the manifest but has not, as after the level was raised. Any update records it. */
+  get isUnrecorded(): boolean {
+    return this.#recorded === null && this.#options.registry.isEnabled();
   }
 
   /** Whether the last completed read found the manifest missing or corrupt. */
@@ -106,18 +142,26 @@ export class ManifestWriter {
   }
 
   async #update(change: ManifestChange): Promise<void> {
-    const { store, prefix, signal, leaderLog, onChanged } = this.#options;
+    const { store, prefix, signal, leaderLog, registry, onChanged } = this.#options;
     signal.throwIfAborted();
     let version = this.#stored ?? (await this.#read());
     // Check again after the read. If the leader epoch has ended meanwhile, the local log may already hold another leader's
     // records.
     signal.throwIfAborted();
     const claimed =
-      version !== null && this.#recognize(version) ? version.manifest : await this.#claim(version?.manifest ?? null);
+      version !== null && this.#recognize(version) ? version.manifest : await this.#claim(version?.manifest ?? null, change);
     signal.throwIfAborted();
     const changed = change(claimed, leaderLog());
     if (version === null || changed !== version.manifest) {
-      const manifest = { ...changed, revision: changed.revision + 1 };
+      // Do not reuse the revisions that the store has lost, or the manifest would seem to be ahead if it were put back.
+      const manifest = { ...changed, revision: Math.max(changed.revision + 1, registry.mark()?.revision ?? 0) };
+      // The write may fail, so the recorded offsets must hold for both the old and the new version.
+      const { startOffset = 0, endOffset = 0 } = this.#recorded ?? registry.mark() ?? {};
+      await this.#record({
+        revision: manifest.revision,
+        startOffset: Math.min(startOffset, manifest.startOffset),
+        endOffset: Math.min(endOffset, tierEndOf(manifest)),
+      });
       const bytes = asBuffer(encodeManifest(manifest));
       const crc = crc32c(bytes);
       const condition = version === null ? { ifAbsent: true } : { ifMatch: version.etag };
@@ -129,9 +173,26 @@ export class ManifestWriter {
       this.#recognize(version);
     }
     this.#stored = version;
-    if (this.#current === version.manifest) return;
-    this.#current = version.manifest;
-    onChanged(version.manifest);
+    const { manifest } = version;
+    await this.#record({ revision: manifest.revision, startOffset: manifest.startOffset, endOffset: tierEndOf(manifest) });
+    if (this.#current === manifest) return;
+    this.#current = manifest;
+    this.#incomplete = null;
+    onChanged(manifest);
+  }
+
+  async #record(next: Recorded): Promise<void> {
+    const { registry, signal } = this.#options;
+    const last = this.#recorded;
+    const isSame =
+      last !== null &&
+      next.revision === last.revision &&
+      next.startOffset === last.startOffset &&
+      next.endOffset === last.endOffset;
+    if (isSame || !registry.isEnabled()) return;
+    await registry.record(next);
+    signal.throwIfAborted();
+    this.#recorded = next;
   }
 
   /**
@@ -146,33 +207,60 @@ export class ManifestWriter {
     return true;
   }
 
-  async #claim(found: Manifest | null): Promise<Manifest> {
-    const { leaderLog, onDiverged } = this.#options;
+  async #claim(found: Manifest | null, change: ManifestChange): Promise<Manifest> {
+    const { leaderLog, registry, onDiverged } = this.#options;
     const log = leaderLog();
+    if (found !== null) await this.#expectClaimable(found, log);
+    this.#expectComplete(found, log, change);
     if (found === null) return claimManifest(null, log, null);
-    await this.#expectClaimable(found, log);
     const divergence = await findDivergence(this.#options, found, log);
     const lostEndOffset = found.pieces.at(-1)?.endOffset ?? 0;
     if (divergence !== null && divergence < lostEndOffset) onDiverged(divergence, lostEndOffset);
-    return claimManifest(found, log, divergence);
+    // An older version of the manifest may predate a deletion, whose records must not count as lost.
+    const deletedEndOffset = Math.min(registry.mark()?.startOffset ?? 0, log.localStartOffset);
+    return withStart(claimManifest(found, log, divergence), deletedEndOffset, log);
+  }
+
+  /** Throws if the manifest lacks records that were tiered and have left the disk, unless `change` deletes them. */
+  #expectComplete(found: Manifest | null, log: LeaderLog, change: ManifestChange): void {
+    const mark = this.#options.registry.mark();
+    if (mark === null) return;
+    const left = withStart(found ?? claimManifest(null, { ...log, localStartOffset: 0 }, null), mark.startOffset, log);
+    const neededEndOffset = Math.min(mark.endOffset, log.localStartOffset);
+    if (tierEndOf(left) >= neededEndOffset) return;
+    this.#incomplete = left;
+    if (change(left, log).startOffset >= neededEndOffset) return;
+    throw new Error(`${manifestKeyOf(this.#options.prefix)} is ${found === null ? 'missing' : 'an older version'}`);
   }
 
   async #expectClaimable(found: Manifest, { quorumGeneration, leaderEpoch }: LeaderLog): Promise<void> {
     if (found.quorumGeneration > quorumGeneration) {
       throw new Error(describeLaterGeneration('the manifest', found.quorumGeneration, quorumGeneration));
     }
-    if (found.leaderEpoch > leaderEpoch && !(await this.#options.isStillLeader())) {
+    const { registry, isStillLeader } = this.#options;
+    const isAhead = (): boolean => {
+      if (!registry.isEnabled()) return false;
+      if (this.#confirmedCrc !== null) return true;
+      const mark = registry.mark();
+      return mark === null ? found.leaderEpoch >= leaderEpoch : mark.revision !== anyRevision && found.revision > mark.revision;
+    };
+    if ((found.leaderEpoch > leaderEpoch || isAhead()) && !(await isStillLeader())) {
       throw new Error(`the manifest belongs to leader epoch ${found.leaderEpoch}, but this broker leads in ${leaderEpoch}`);
     }
+    // Ask again, because the local metadata has caught up meanwhile.
+    if (isAhead()) await registry.failAsAhead();
     // Claim the manifest only once per epoch. If it was replaced after this leader's claim, a second copy of the cluster is using
     // the store. Two copies that kept reclaiming it would each delete the other's records.
     if (this.#confirmedCrc === null) return;
     throw new Error('another copy of this cluster has changed the manifest; stop that copy, and then restart this broker');
   }
 
-  /** Resolves to null only if the partition has never had a manifest. A lost one must not be replaced by an empty one (H4). */
+  /**
+   * A lost manifest must not be replaced by an empty one (H4). So this resolves to null only if the partition has never had one,
+   * or if the metadata tells what it had.
+   */
   async #read(): Promise<Version | null> {
-    const { store, prefix, signal } = this.#options;
+    const { store, prefix, signal, registry } = this.#options;
     const key = manifestKeyOf(prefix);
     const found = await store.find(key, { maxBytes: maxManifestBytes, signal });
     if (found !== null) {
@@ -182,7 +270,7 @@ export class ManifestWriter {
     }
     const { objects } = await store.objects.list(prefix, { maxKeys: 10, signal });
     const hasPieces = objects.some((object) => parsePieceKey(prefix, object.key) !== null);
-    this.#isLost = this.#current !== null || hasPieces;
+    this.#isLost = this.#current !== null || (hasPieces && registry.mark() === null);
     if (this.#isLost) throw new Error(`${key} is missing, although the partition has tiered records`);
     return null;
   }

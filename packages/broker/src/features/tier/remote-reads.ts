@@ -27,8 +27,8 @@ export interface TierView extends PieceReader {
 type Data = Extract<RemoteRead, { kind: 'data' }>;
 
 /**
- * Returns batches of one piece. Gaps are skipped, and so are empty batches if the options say so, because a client that receives
- * only those may fetch them forever.
+ * Returns batches of one piece. Empty batches are skipped if the options say so, because a client that receives only those may
+ * fetch them forever. An offset that no piece covers is a storage error (H4).
  */
 export function readRemote(view: TierView, options: ReadOptions): RemoteRead {
   const { manifest, localStartOffset, downloads } = view;
@@ -37,7 +37,7 @@ export function readRemote(view: TierView, options: ReadOptions): RemoteRead {
   while (fetchOffset < Math.min(localStartOffset, options.maxOffset)) {
     const index = pieceIndexFor(manifest, fetchOffset);
     const piece = manifest.pieces[index];
-    if (piece === undefined || piece.baseOffset >= localStartOffset) break;
+    if (piece === undefined || piece.baseOffset > fetchOffset) return emptyBatches ?? { kind: 'corrupt' };
     const footer = downloads.footer(view, piece);
     if (footer.kind !== 'cached') return footer;
     const read = readPiece(view, index, footer.value, { ...options, fetchOffset });

@@ -8,13 +8,17 @@
  */
 import { errorMessageOf, rethrowIfAssertion, type Offset } from '@jackdaw/base';
 import type { ReadOptions, RetentionOutlook } from '@jackdaw/log';
+import { supportsStoreRecords } from '@jackdaw/metadata';
 import { Deletions, listAll } from '@jackdaw/store';
 import {
   deletablePieces,
   isOrphan,
+  lastGapOf,
   localStartOf,
   logStartOf,
+  manifestKeyOf,
   parsePieceKey,
+  partitionPrefixOf,
   pieceKeyOf,
   RetentionForecast,
   tierEndOf,
@@ -26,10 +30,12 @@ import {
   type LocalSegment,
   type Manifest,
   type Piece,
+  type TierGap,
   type TierSettings,
 } from '@jackdaw/tier';
 import type { Leadership, LeaderTask } from '../host/leader-tasks.ts';
 import { generationOf } from '../../core/quorum/generation.ts';
+import { failAsStoreIsAhead } from '../../core/quorum/store-ahead.ts';
 import {
   unavailable,
   unknownRemoteLog,
@@ -77,9 +83,11 @@ export class TierLeader implements LeaderTask, RemoteLog {
   /** The keys of the leftovers that the last sweep found, and that are not deleted yet. */
   #orphans = new Set<string>();
 
-  constructor(leadership: Leadership, prefix: string, resources: TierResources) {
+  constructor(leadership: Leadership, generation: number, resources: TierResources) {
     const { broker, store } = resources;
     const { replica, leader } = leadership;
+    const { topicId, partition } = replica;
+    const prefix = partitionPrefixOf(broker.folder(), { topicId, generation }, partition);
     this.#leadership = leadership;
     this.#resources = resources;
     this.#prefix = prefix;
@@ -102,6 +110,13 @@ export class TierLeader implements LeaderTask, RemoteLog {
         await store.confirmMetadata();
         return broker.image().partition(replica.topicId, replica.partition)?.leaderEpoch === leader.leaderEpoch;
       },
+      registry: {
+        isEnabled: () => supportsStoreRecords(broker.image()),
+        mark: () => broker.image().tiers.manifestOf(topicId, partition),
+        record: (recorded) =>
+          store.recordManifest({ generation, topicId, partition, leaderEpoch: leader.leaderEpoch, ...recorded }),
+        failAsAhead: () => failAsStoreIsAhead(broker.controller, `it has a newer ${manifestKeyOf(prefix)}`),
+      },
       onChanged: (manifest) => this.#onManifest(manifest),
       onDiverged: (startOffset, endOffset) =>
         broker.warn(
@@ -115,18 +130,37 @@ export class TierLeader implements LeaderTask, RemoteLog {
   }
 
   get manifest(): Manifest | null {
-    return this.#writer.current;
+    return this.#writer.current ?? this.#writer.incomplete;
+  }
+
+  /** The newest range of records that is neither on disk nor in the manifest. */
+  get gap(): TierGap | null {
+    const { manifest } = this;
+    return manifest && lastGapOf(manifest, this.#leadership.replica.bounds.localLogStartOffset);
   }
 
   get manifestFailure(): ManifestFailure | null {
+    const gapProblem = this.#gapProblem();
+    if (gapProblem !== null) return { reason: gapProblem, isLost: true };
     const reason = this.manifest === null ? (this.problem ?? this.#resources.store.problem) : null;
     return reason === null ? null : { reason, isLost: this.#writer.isLost };
   }
 
-  /** Describes a kind of work whose last attempt failed, or is null. */
+  /** Describes a gap, or a kind of work whose last attempt failed. Null if there is neither. */
   get problem(): string | null {
     const [failure] = this.#failures.values();
-    return failure ?? null;
+    return this.#gapProblem() ?? failure ?? null;
+  }
+
+  #gapProblem(): string | null {
+    const { gap } = this;
+    if (gap === null) return null;
+    const { name, topicName, partition } = this.#leadership.replica;
+    return (
+      `lacks offsets ${gap.startOffset} to ${gap.endOffset - 1} of ${name}: restore the objects under ${this.#prefix}, ` +
+      'or give up these and all older records with ' +
+      `\`jackdaw topic trim ${topicName}:${partition} --before-offset ${gap.endOffset}\``
+    );
   }
 
   /** Null until the manifest is known. */
@@ -195,7 +229,8 @@ export class TierLeader implements LeaderTask, RemoteLog {
 
   /** Applies retention, and starts the work that is due. Call it periodically, right after the store has passed its check. */
   maintain(): void {
-    const { manifest } = this;
+    const manifest = this.#writer.current;
+    if (manifest !== null && this.#writer.isUnrecorded) this.#writeManifest();
     if (manifest === null || this.#aborter.signal.aborted || !this.#resources.broker.mayDeleteByAge()) return;
     this.#trimLocalLog();
     const expiryLimit = this.#resources.broker.limitExpiry(this.#leadership.replica);
@@ -206,7 +241,7 @@ export class TierLeader implements LeaderTask, RemoteLog {
 
   /** The part of `maintain` that frees the brokers' disks without deleting any record from the topic. */
   applyLocalRetention(): void {
-    if (this.manifest === null || this.#aborter.signal.aborted) return;
+    if (this.#writer.current === null || this.#aborter.signal.aborted) return;
     this.#trimLocalLog();
     this.#run('upload', () => this.#upload());
   }
@@ -217,13 +252,14 @@ export class TierLeader implements LeaderTask, RemoteLog {
   }
 
   #writeManifest(): void {
-    const isBehind = (): boolean => (this.manifest?.startOffset ?? -1) < this.#requestedStartOffset;
+    const isBehind = (): boolean =>
+      this.#writer.isUnrecorded || (this.#writer.current?.startOffset ?? -1) < this.#requestedStartOffset;
     if (!isBehind()) {
       this.#failures.delete('write the manifest');
       return;
     }
     const { store } = this.#resources;
-    if (!store.isVerified) return this.#resources.retryLater(this);
+    if (!store.isWritable) return this.#resources.retryLater(this);
     this.#run('write the manifest', async () => {
       try {
         while (isBehind()) await this.#writer.update((manifest, log) => withStart(manifest, this.#requestedStartOffset, log));
@@ -245,10 +281,10 @@ export class TierLeader implements LeaderTask, RemoteLog {
 
   /** The only place where a tiered partition gives up local records. */
   #trimLocalLog(): void {
-    const { manifest } = this;
+    const manifest = this.#writer.current;
     const { replica, leader } = this.#leadership;
     // `replica.remote` is cleared shortly before this task is aborted, when the tier is turned off.
-    if (manifest === null || replica.remote !== this || !this.#resources.store.isVerified) return;
+    if (manifest === null || replica.remote !== this || !this.#resources.store.isWritable) return;
     const startOffset = localStartOf(manifest, this.#localLog(), this.#settings());
     if (startOffset > replica.bounds.localLogStartOffset) replica.deleteLocalBefore(leader, startOffset);
   }
@@ -280,7 +316,7 @@ export class TierLeader implements LeaderTask, RemoteLog {
     const { replica } = this.#leadership;
     const { signal } = this.#aborter;
     signal.throwIfAborted();
-    if (this.#settings().isCopyDisabled || !store.isVerified) return null;
+    if (this.#settings().isCopyDisabled || !store.isWritable) return null;
     this.#resources.expectRoomForPiece(this);
     const baseOffset = this.#nextUploadOffset();
     try {
@@ -339,7 +375,10 @@ export class TierLeader implements LeaderTask, RemoteLog {
   #deleteObject(key: string): Promise<void> {
     const { store, counters } = this.#resources;
     const { replica } = this.#leadership;
-    const remove = (): Promise<void> => store.objects.delete(key, { signal: this.#aborter.signal });
+    const remove = async (): Promise<void> => {
+      if (!store.isWritable) throw new Error(store.problem ?? 'the store is not verified');
+      await store.objects.delete(key, { signal: this.#aborter.signal });
+    };
     return this.#resources.inTurn('delete', replica, () => counters.count(replica.topicName, 'delete', 0, remove));
   }
 

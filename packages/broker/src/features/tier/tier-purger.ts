@@ -80,6 +80,7 @@ export class TierPurger {
     const deleteBatch = (): Promise<boolean[]> => Promise.all(keys.splice(0).map((key) => deletions.delete(key)));
     let hadObjects = false;
     for await (const { key } of listAll(this.#store.objects, topicPrefixOf(this.#broker.folder(), tier))) {
+      if (!this.#store.isWritable) return true;
       hadObjects = true;
       if (keys.push(key) === maxParallelDeletions) await deleteBatch();
       if (deletions.isStoreDown) break;

@@ -3,11 +3,10 @@
  * Each round begins with a check of the store, so a store that is down gets one request at a time, and nothing is deleted from
  * disk.
  */
-import { Slices, type Timer } from '@jackdaw/base';
+import { expectDefined, Slices, type Timer } from '@jackdaw/base';
 import type { MetadataDelta } from '@jackdaw/metadata';
 import type { ObjectStore } from '@jackdaw/store';
-import { partitionPrefixOf } from '@jackdaw/tier';
-import type { BrokerFeature } from '../host/broker-feature.ts';
+import type { BrokerFeature, MissingRecords } from '../host/broker-feature.ts';
 import { LeaderTasks } from '../host/leader-tasks.ts';
 import { gauge, type FeatureMetrics } from '../../runtime/metrics/family.ts';
 import { TierLeader } from './tier-leader.ts';
@@ -21,7 +20,7 @@ const retryMs = 1_000;
 const maxReportedPartitions = 3;
 
 export class TierService implements BrokerFeature {
-  readonly leaderTasks: LeaderTasks<number, TierLeader>;
+  readonly leaderTasks: LeaderTasks<string, TierLeader>;
   readonly #broker: TieringBroker;
   readonly #resources: TierResources;
   readonly #purger: TierPurger;
@@ -31,6 +30,9 @@ export class TierService implements BrokerFeature {
   #maintainAtMs = 0;
   /** Whether the retention config of a topic or a broker has changed since the last round. */
   #hasNewRetention = false;
+  #wasStoreAhead = false;
+  /** How often an operator has claimed the store. Each claim restarts the tasks, which then claim their manifests again. */
+  #claims = 0;
   #isClosed = false;
 
   /** The service closes the store. */
@@ -40,10 +42,20 @@ export class TierService implements BrokerFeature {
     this.#resources = resources;
     this.#purger = new TierPurger(broker, resources.store);
     this.leaderTasks = new LeaderTasks({
-      keyOf: (topicName) => broker.image().tiers.active.get(broker.image().topicIdsByName.get(topicName) ?? '') ?? null,
-      start: (leadership, generation) => {
-        const { topicId, partition } = leadership.replica;
-        return new TierLeader(leadership, partitionPrefixOf(broker.folder(), { topicId, generation }, partition), resources);
+      keyOf: (topicName) => {
+        const { tiers, topicIdsByName, brokers } = broker.image();
+        const generation = tiers.active.get(topicIdsByName.get(topicName) ?? '');
+        // Until this process has registered, the metadata names its predecessor as the leader, whose disk may be gone.
+        const isRegistered = brokers.get(broker.nodeId)?.incarnationId === broker.incarnationId;
+        return generation === undefined || !isRegistered ? null : `${generation}/${this.#claims}`;
+      },
+      start: (leadership) => {
+        const { tiers, topicIdsByName } = broker.image();
+        const generation = expectDefined(
+          tiers.active.get(topicIdsByName.get(leadership.replica.topicName) ?? ''),
+          'the topic is tiered',
+        );
+        return new TierLeader(leadership, generation, resources);
       },
     });
   }
@@ -55,6 +67,12 @@ export class TierService implements BrokerFeature {
       this.#hasNewRetention ||= [...names].some((name) => name.includes('retention.'));
     if (!delta.tiersChanged) return;
     store.onMetadata();
+    const isStoreAhead = this.#broker.image().storeState.foreignObject !== null;
+    if (this.#wasStoreAhead && !isStoreAhead) {
+      this.#claims++;
+      this.leaderTasks.refreshRunning();
+    }
+    this.#wasStoreAhead = isStoreAhead;
     this.#schedule(0);
   }
 
@@ -64,7 +82,7 @@ export class TierService implements BrokerFeature {
 
   warnings(): string[] {
     const { store, downloads } = this.#resources;
-    if (store.problem !== null) {
+    if (store.problem !== null && !this.#broker.image().tiers.isEmpty) {
       return [`the object store is unavailable, so tiered records cannot be read and local logs grow: ${store.problem}`];
     }
     const ofPartitions = this.#partitionProblems();
@@ -75,6 +93,12 @@ export class TierService implements BrokerFeature {
       downloads.problem,
       this.#purger.problem,
     ].flatMap((problem) => (problem === null ? [] : `tiered storage ${problem}`));
+  }
+
+  missingRecords(): MissingRecords[] {
+    return [...this.leaderTasks.entries()].flatMap(([{ topicName, partition }, { gap }]) =>
+      gap === null ? [] : { topic: topicName, partition, ...gap },
+    );
   }
 
   metrics(): FeatureMetrics {

@@ -7,10 +7,19 @@
  * (H1, H4).
  */
 import { errorMessageOf } from '@jackdaw/base';
-import { errorName, ErrorCode, uuidBytes, uuidOf, type UpdateTiersRequest, type UpdateTiersResponse } from '@jackdaw/protocol';
+import {
+  errorName,
+  ErrorCode,
+  uuidBytes,
+  uuidOf,
+  type RecordManifestRequest,
+  type UpdateTiersRequest,
+  type UpdateTiersResponse,
+} from '@jackdaw/protocol';
 import { checkConditionalWrites, StoreError, type GetOptions, type ObjectStore } from '@jackdaw/store';
 import { clusterPrefixOf, storeIdKeyOf, type TopicGeneration } from '@jackdaw/tier';
 import { controllerApis } from '../../core/quorum/controller-apis.ts';
+import { storeAheadProblem } from '../../core/quorum/store-ahead.ts';
 import { withTimeout } from '../../runtime/rpc/pending-calls.ts';
 import type { TieringBroker } from './tiering-broker.ts';
 
@@ -37,7 +46,7 @@ export class TierStore {
   get problem(): string | null {
     const waitedMs = this.#broker.clock.monotonicMs() - (this.#checking?.startedMs ?? Infinity);
     const slow = waitedMs > slowCheckMs ? `${this.objects.url} has not responded for ${Math.floor(waitedMs / 1_000)} s` : null;
-    return this.#failure ?? slow;
+    return storeAheadProblem(this.#broker.image()) ?? this.#failure ?? slow;
   }
 
   /**
@@ -46,6 +55,15 @@ export class TierStore {
    */
   get isVerified(): boolean {
     return this.#verifiedId !== null;
+  }
+
+  /** Whether the tier may change the store, and delete local records because the store has them. */
+  get isWritable(): boolean {
+    return this.isVerified && !this.#isAhead;
+  }
+
+  get #isAhead(): boolean {
+    return this.#broker.image().storeState.foreignObject !== null;
   }
 
   /**
@@ -60,6 +78,7 @@ export class TierStore {
 
   /** Checks the store, or joins the check in progress. Resolves to whether it passed. */
   check(): Promise<boolean> {
+    if (this.#isAhead) return Promise.resolve(false);
     this.#checking ??= { startedMs: this.#broker.clock.monotonicMs(), done: this.#runCheck() };
     return this.#checking.done;
   }
@@ -79,6 +98,12 @@ export class TierStore {
     if (this.#verifiedId !== null) await this.#updateTiers({ storeId: this.#verifiedId, purged, needsCommit: false });
   }
 
+  async recordManifest(request: RecordManifestRequest): Promise<void> {
+    const response = await this.#broker.controller.call(controllerApis.recordManifest, request, controllerTimeoutMs);
+    if (response.errorCode === ErrorCode.NONE) return;
+    throw new Error(`the controller rejected RecordManifest: ${response.errorMessage ?? errorName(response.errorCode)}`);
+  }
+
   /** Resolves once the local image has every change that was committed before this call. */
   async confirmMetadata(): Promise<void> {
     const { timers, whenApplied } = this.#broker;
@@ -93,7 +118,7 @@ export class TierStore {
     try {
       await this.#verify();
       this.#failure = null;
-      return this.isVerified;
+      return this.isWritable;
     } catch (error) {
       this.#failure = errorMessageOf(error);
       this.#broker.warn({ reason: this.#failure }, 'the object store is unavailable');

@@ -9,6 +9,7 @@ import type { TopicConfigs } from '../../core/replica/topic-configs.ts';
 
 export interface TieringBroker extends EventLoop {
   readonly nodeId: NodeId;
+  readonly incarnationId: string;
   /** Returns the name of the cluster's folder in the store. It does not change while the cluster has a tier. */
   readonly folder: () => string;
   readonly view: ConfigView;

@@ -9,6 +9,7 @@ import type { PartitionName } from '../../core/replica/replica-events.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
 import type { UncommittedTails } from '../../core/replica/uncommitted-tails.ts';
 import type { Maintenance } from '../../core/storage/maintenance.ts';
+import type { FeatureHost } from '../../features/host/feature-host.ts';
 import { droppedLogLines } from '../../runtime/logging/standard-streams.ts';
 import type { SicknessWatch } from '../sickness-watch.ts';
 import { checkAddresses, type AddressCheck } from './address-check.ts';
@@ -23,12 +24,15 @@ export interface HealthMonitorParts extends PeerSourceParts {
   readonly services: PeerSourceParts['services'] & FailureRiskParts['services'];
   readonly logManager: LogManager;
   readonly replica: { readonly replicas: Pick<ReplicaManager, 'get'>; readonly tails: Pick<UncommittedTails, 'handoverMs'> };
+  readonly features: Pick<FeatureHost, 'missingRecords'>;
   readonly sickness: SicknessWatch;
   readonly outcomes: RequestOutcomes;
   readonly throttling: CpuThrottling;
   readonly ignoredConfigs: IgnoredConfigs;
   readonly maintenance: Pick<Maintenance, 'cleaner'>;
 }
+
+const maxReportedGaps = 20;
 
 export class HealthMonitor {
   readonly #parts: HealthMonitorParts;
@@ -75,6 +79,11 @@ export class HealthMonitor {
       peers: [],
       sharedAddresses: [],
       damage: environment.damage.summaries({ mayName, isInSync: (partition) => this.#isInSync(partition) }),
+      foreignStoreObject: core.metadata.image.storeState.foreignObject ?? '',
+      tierGaps: this.#parts.features
+        .missingRecords()
+        .slice(0, maxReportedGaps)
+        .map((gap) => ({ ...gap, topic: mayName(gap.topic) ? gap.topic : null })),
       droppedLogLines: dropped.count,
       lastLogDropMs: dropped.lastMs,
       requiredSettings: requiredSettingsOf(core.metadata.image),

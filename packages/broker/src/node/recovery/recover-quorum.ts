@@ -40,7 +40,8 @@ export interface PartitionElsewhere {
   /** The brokers that had every acknowledged record, according to this node's metadata. */
   readonly brokers: readonly NodeId[];
   /**
-   * The object store folder with the partition's tiered records, or null. A leader with an empty log gives those records up (H3).
+   * The object store folder with the partition's tiered records, if a leader with an empty log would give them up, and otherwise
+   * null. It keeps them if the metadata has a record of the manifest (H3).
    */
   readonly tierFolder: string | null;
 }
@@ -70,7 +71,8 @@ function planOf({ config, clusterId, store, image, voterIds }: StoppedNode): Rec
       const brokers = isr.length + elr.length > 0 ? [...isr, ...elr] : lastKnownElr.slice(0, 1);
       if (brokers.includes(config.nodeId)) continue;
       const generation = image.tiers.active.get(topic.id);
-      const tier = generation === undefined ? null : { topicId: topic.id, generation };
+      const isKept = image.tiers.manifestOf(topic.id, partition) !== null;
+      const tier = generation === undefined || isKept ? null : { topicId: topic.id, generation };
       const tierFolder = tier && partitionPrefixOf(image.tierFolder ?? clusterId, tier, partition);
       partitionsElsewhere.push({ topic: topic.name, partition, brokers: brokers.toSorted((a, b) => a - b), tierFolder });
     }

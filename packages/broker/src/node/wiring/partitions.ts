@@ -30,6 +30,7 @@ export function createReplicaCore(
   return new ReplicaCore({
     onLeaderLost: (leaderId) => lostPeers.onStreamEnd(leaderId),
     config,
+    incarnationId: environment.incarnationId,
     platform,
     limits,
     log,

@@ -396,6 +396,15 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       );
   }
 
+  onContinuedAfterTier(partition: Partition, offset: number): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        { ...idsOf(partition), offset },
+        "the leader's log is empty, so the partition continues after its tiered records; any newer records are lost",
+      );
+  }
+
   onStraysUnused(partition: Partition, paths: readonly string[], { directory, logStartOffset, logEndOffset }: LogExtent): void {
     this.#loggers
       .of('replicas')

@@ -51,6 +51,7 @@ async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Pr
   const mended: number[] = [];
   const unmended: (number | null)[] = [];
   const replicas = new ReplicaManager({
+    tieredEndOffset: () => 0,
     nodeId,
     logManager: logs,
     clock,
@@ -93,6 +94,7 @@ async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Pr
       onFormerLogRestored: () => undefined,
       onRemoved: () => undefined,
       onQuarantined: (name) => void quarantined.push(name),
+      onContinuedAfterTier: () => undefined,
       onStrayRestored: () => void strays.push('restored'),
       onStraysUnused: (_, paths) => void strays.push(`${paths.length} unused`),
     },

@@ -17,6 +17,12 @@ function leaderOf(objects: MemoryStore, leaderEpoch: number, { isStillLeader = f
     leaderLog: () => ({ quorumGeneration, leaderEpoch, localStartOffset: 0, epochs: [{ epoch: 1, startOffset: 0 }], nowMs: 0 }),
     localCrcAt: () => assert.fail('there are no pieces'),
     isStillLeader: () => Promise.resolve(isStillLeader),
+    registry: {
+      isEnabled: () => false,
+      mark: () => null,
+      record: () => assert.fail('the level is too low'),
+      failAsAhead: () => assert.fail('the level is too low'),
+    },
     onChanged: () => undefined,
     onDiverged: () => assert.fail('the logs agree'),
   });
@@ -34,7 +40,7 @@ test('H2: once a new leader has claimed the manifest, its predecessor cannot cha
   assert.deepEqual([storedIn(objects).startOffset, former.writer.current?.startOffset], [10, 10]);
 });
 
-test('H2: a manifest of a later epoch is taken over only if the quorum confirms the leader, and only once', async () => {
+test('H2: below level 8, a manifest of a later epoch is taken over once, if the quorum confirms the leader', async () => {
   const objects = new MemoryStore(new ManualClock());
   const original = leaderOf(objects, 5, { isStillLeader: true });
   await original.deleteBefore(10);

@@ -346,6 +346,8 @@ const findingLabels: Readonly<Record<FindingKind, string | null>> = {
   failed_disk: 'Failed disk',
   damaged_data: 'Damage',
   dropped_logs: 'Dropped logs',
+  tier_gap: 'Gap in the tier',
+  store_ahead: 'Store is ahead',
   ignored_config: 'Ignored config',
   config_mismatch: 'Config mismatch',
   no_controller: null,
