@@ -47,7 +47,13 @@ export {
 } from './fetched-batches.ts';
 export type { BrokerMetadata, ClusterMetadata, PartitionMetadata, TopicMetadata } from './metadata.ts';
 export { filterWarnings } from './filter-warnings.ts';
-export { oldTimestampWarning, readRetentionConfigs, timestampUnitWarning, type RetentionConfigs } from './old-timestamps.ts';
+export {
+  oldTimestampWarning,
+  readRetentionConfigs,
+  retainsFromArrival,
+  timestampUnitWarning,
+  type RetentionConfigs,
+} from './old-timestamps.ts';
 export { murmur2, partitionForKey } from './murmur2.ts';
 export {
   formatAddress,

@@ -29,7 +29,7 @@ export async function readRetentionConfigs(cluster: Cluster, topic: string): Pro
   return { configs, countsFromArrival: await retainsFromArrival(cluster) };
 }
 
-async function retainsFromArrival(cluster: Cluster): Promise<boolean> {
+export async function retainsFromArrival(cluster: Cluster): Promise<boolean> {
   const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
   return features.some(({ name, level }) => name === 'jackdaw.version' && level >= arrivalTimesLevel);
 }

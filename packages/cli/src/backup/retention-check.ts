@@ -1,6 +1,6 @@
 /** Warns if a restored topic's retention will delete the restored records, which keep their timestamps. */
 import { abridged } from '@jackdaw/base';
-import { oldTimestampWarning, previewTopicConfigs, readRetentionConfigs, type Cluster, type NewTopic } from '@jackdaw/client';
+import { oldTimestampWarning, previewTopicConfigs, retainsFromArrival, type Cluster, type NewTopic } from '@jackdaw/client';
 import type { Output } from '../output/output.ts';
 
 /** Returns a function that checks a record's timestamp, and warns at most once. `topic` has the final configs. */
@@ -13,7 +13,7 @@ export async function openRetentionCheck(
   // Evaluate retention as for CreateTime. The restored records keep their old timestamps even if the topic uses LogAppendTime
   // afterwards.
   const configs = known && new Map([...known, ['message.timestamp.type', 'CreateTime']]);
-  const { countsFromArrival } = await readRetentionConfigs(cluster, topic.name);
+  const countsFromArrival = await retainsFromArrival(cluster);
   const nowMs = Date.now();
   let checkedFromMs = Infinity;
   let hasWarned = false;
