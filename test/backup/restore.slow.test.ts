@@ -92,8 +92,9 @@ test('a restored cluster has the records, offsets, schedules and security metada
     1,
     /set cluster\.id=\S{22}/,
   );
+  await cluster.expect(`restore ${source} --data-dir restored/1 --broker-ids 1`, 1, /RESTORE_UNPROTECTED.*enforces ACLs/);
   assert.ok(!existsSync(join(cluster.directory, 'restored')));
-  const restored = await cluster.restore(config);
+  const restored = await cluster.restore(config, ' --set authorizer.class.name=StandardAuthorizer');
   const to = await restored.client();
   assert.deepEqual(await restored.values('orders'), ['one', 'two', 'committed', 'behind the open transaction']);
   assert.deepEqual(await overridesOf(to, 'orders'), { 'retention.ms': '-1' });
@@ -226,10 +227,11 @@ test("restoring a node warns of records that the new config's defaults will dele
   await cluster.nextPoint();
   await cluster.jackdaw.stop();
   const restore = `restore ${source} --data-dir restored/1 --broker-ids 1`;
-  await cluster.expect(`${restore} --dry-run --set log.retention.hours=-1`, 0, /^(?!.*will delete)/s);
+  await cluster.expect(`${restore} --dry-run`, 0, /^(?!.*will delete)/s);
   await cluster.expect(`${restore} --dry-run --set log.retention.bytes=1`, 0, /retention.bytes=1 will delete/);
   await cluster.expect(`${restore} --dry-run --set log.cleanup.policy=compact`, 0, /cleanup.policy=compact will delete/);
-  for (const line of [`${restore} --dry-run`, restore])
+  const week = `${restore} --set log.retention.hours=168`;
+  for (const line of [`${week} --dry-run`, week])
     await cluster.expect(line, 0, /retention.ms=604800000 will delete restored records of ledger\./);
 });
 

@@ -57,7 +57,8 @@ test("a user's topic of the same name stays ordinary until deleted, and retentio
   await cluster.broker(1).stop();
   await cluster.stop();
 
-  cluster = await start(context, { directory, config: { ...enabled, ...permissive, 'jackdaw.audit.retention.ms': -1 } });
+  const open = { 'authorizer.class.name': '', 'jackdaw.anonymous.clients.allowed': true };
+  cluster = await start(context, { directory, config: { ...enabled, ...open, 'jackdaw.audit.retention.ms': -1 } });
   await expectAction(cluster, 'last', 'CreateTopics');
   await expectAction(cluster, auditTopic, 'IncrementalAlterConfigs');
   const [described] = await describeConfigs(await cluster.client(), [{ type: 'topic', name: auditTopic }], {
