@@ -38,6 +38,7 @@ function factsOf(facts: Partial<HealthFacts> = {}, changes: (Partial<NodeReport>
       tierGaps: [],
       droppedLogLines: 0,
       lastLogDropMs: 0,
+      missingDisks: [],
       requiredSettings: [],
       configMismatches: [],
       ignoredConfigs: [],
@@ -96,6 +97,14 @@ test('each problem has one finding, with its impact and the symptom first', () =
     [withReports({ connectionLimit: 'too many files (ulimit -n)' }), /rejects new connections: .* Raise `ulimit -n`/],
     [factsOf({ offlineControllers: [9] }), /^voter_down degraded: Controller 9 is down/],
     [factsOf({ unreachableBrokers: [2] }), /^unreachable degraded: Broker 2 does not respond/],
+    [
+      withReports({ missingDisks: [{ path: '/more', partitionCount: 1, partitions: [{ topicName: 'orders', partition: 3 }] }] }),
+      /^missing_disk unavailable: \/more is no longer in log.dirs of broker 1, but holds orders-3\..*elect orders:3 --unclean`/,
+    ],
+    [
+      withReports({ missingDisks: [{ path: '/more', partitionCount: 12, partitions: [] }] }),
+      /but holds 12 offline partition.*`jackdaw partition elect --unclean`/,
+    ],
     [factsOf({ staleNodes: [2] }), /^stale_metadata degraded: Node 2 has stale metadata/],
     [withReports({ directories: [{ ...directory, isFailed: true }] }), /^failed_disk degraded: Log directory \/data on broker 1/],
     [withReports({ directories: [{ ...directory, isFull: true, freeBytes: 0 }] }), /^full_disk unavailable: Broker 1 cannot/],

@@ -113,6 +113,11 @@ export function supportsStoreRecords(image: Pick<ImageContents, 'features'>): bo
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/** Whether registrations record the paths of log directories. A controller of 0.8.0 would drop them. */
+export function supportsLogDirPaths(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

@@ -32,6 +32,8 @@ export interface BrokerRegistration extends BrokerLocation {
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
   readonly logDirs: readonly string[];
+  /** Also has the missing directories that still hold replicas (log-dir-paths.ts). Empty below `jackdaw.version` 8. */
+  readonly logDirPaths: readonly { readonly id: string; readonly path: string; readonly isConfigured: boolean }[];
   readonly cordonedLogDirs: readonly string[] | null;
   /** Set while the broker keeps replicating, but leads and joins ISRs only where no other replica can. */
   readonly sideline: Sideline | null;

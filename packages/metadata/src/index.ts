@@ -105,6 +105,7 @@ export type {
 } from './controller/operation.ts';
 export { MetadataDelta, type BrokerChange, type ConfigChange, type DeletedTopic, type PartitionChange } from './delta.ts';
 export { MetadataImage } from './image.ts';
+export { unconfiguredPathOf } from './log-dir-paths.ts';
 export { epochAfterRecovery, recoveredImage, spansRecovery } from './recovered-image.ts';
 export { configKey, type BrokerRegistration, type ConfigResource, type TopicImage } from './image-parts.ts';
 export {

@@ -142,6 +142,7 @@ function registrationOf(brokerId: NodeId, { clusterId, brokerEpoch }: RestoreLay
     fenced: true,
     inControlledShutdown: false,
     logDirs: [],
+    logDirPaths: [],
     cordonedLogDirs: null,
   };
 }

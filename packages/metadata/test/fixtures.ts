@@ -36,6 +36,7 @@ export function registrationBody(brokerId: number, fields: Partial<BrokerRegistr
     wholeSinceIncarnationIds: [],
     fallbackHosts: [],
     fileSettings: null,
+    logDirPaths: [],
     ...fields,
   };
 }

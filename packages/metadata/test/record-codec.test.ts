@@ -27,6 +27,7 @@ const everyType: readonly MetadataRecord[] = [
     fenced: true,
     inControlledShutdown: false,
     logDirs: [testUuid('D', 1)],
+    logDirPaths: [{ id: testUuid('D', 2), path: '/disk2', isConfigured: false }],
     cordonedLogDirs: [],
     machine: 'kafka-1',
     instance: 2,

@@ -37,6 +37,7 @@ const empty: DescribeHealthResponse = {
   tierGaps: [],
   droppedLogLines: 0,
   lastLogDropMs: 0,
+  missingDisks: [],
   requiredSettings: [],
   configMismatches: [],
   ignoredConfigs: [],

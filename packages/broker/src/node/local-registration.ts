@@ -3,6 +3,7 @@
  * (quorum/last-registration.ts).
  */
 import type { LogManager } from '@jackdaw/log';
+import { directoryIds } from '@jackdaw/metadata';
 import { brokerRecoveryFlags, type BrokerRegistrationRequestDraft } from '@jackdaw/protocol';
 import type { BoundListener } from '../runtime/config/bound-listener.ts';
 import { previousRun, saveLastRegistration, type PreviousRun } from '../core/quorum/last-registration.ts';
@@ -64,6 +65,10 @@ export class LocalRegistration {
       listeners,
       // Include directories that have since failed. The heartbeat reports them, which removes their replicas from the ISRs.
       logDirs: this.#logManager.directories.map(({ directoryId }) => directoryId),
+      logDirPaths: config.logDirs.map((path) => ({
+        id: this.#logManager.directories.find((one) => one.path === path)?.directoryId ?? directoryIds.unassigned,
+        path,
+      })),
       previous: this.#previous,
     });
   }
@@ -80,10 +85,10 @@ export class LocalRegistration {
   #save(incarnationIds: readonly string[]): void {
     const { config, platform, log } = this.#environment;
     const { directories } = this.#logManager;
-    const directoryIds = directories.map(({ directoryId }) => directoryId);
+    const ids = directories.map(({ directoryId }) => directoryId);
     const paths = directories.map(({ path }) => path);
     try {
-      saveLastRegistration(platform.fs, paths, { incarnationIds, durability: config.durability, directoryIds });
+      saveLastRegistration(platform.fs, paths, { incarnationIds, durability: config.durability, directoryIds: ids });
     } catch (error) {
       log.error(error, 'failed to record this startup: after a crash, this broker must catch up before it can lead');
     }

@@ -14,6 +14,7 @@ import {
   directoryOf,
   jackdawVersionFeature,
   leaderRecovering,
+  unconfiguredPathOf,
   type MetadataDelta,
   type MetadataImage,
   type PartitionChange,
@@ -77,7 +78,7 @@ export class MetadataPublisher {
     if (this.#isRegistered) this.#options.broker.workarounds.onMetadata(delta);
     this.#options.broker.peers.onMetadata(delta);
     this.#checkRegistration(image);
-    for (const change of delta.partitions()) this.#publishPartition(change);
+    for (const change of delta.partitions()) this.#publishPartition(change, image);
     if (delta.changedBrokers.size > 0) this.#brokersChanged.begin();
   }
 
@@ -141,10 +142,10 @@ export class MetadataPublisher {
     shareStates.onTopicsDeleted(new Set([...delta.deletedTopics.values()].map(({ id }) => id)));
   }
 
-  #publishPartition({ topicId, topicName, partitionId, before, after }: PartitionChange): void {
+  #publishPartition({ topicId, topicName, partitionId, before, after }: PartitionChange, image: MetadataImage): void {
     const { broker, handovers } = this.#options;
     if (!after.replicas.includes(broker.nodeId) && before?.replicas.includes(broker.nodeId) !== true) return;
-    handovers.update({ topicName, topicId, partition: partitionId }, this.#desired(after));
+    handovers.update({ topicName, topicId, partition: partitionId }, this.#desired(after, image));
   }
 
   /**
@@ -164,16 +165,20 @@ export class MetadataPublisher {
     if (!isRegistered) return;
     for (const replica of broker.replicas.partitions()) {
       const registration = image.partition(replica.topicId, replica.partition);
-      if (registration !== null) handovers.update(replica, this.#desired(registration));
+      if (registration !== null) handovers.update(replica, this.#desired(registration, image));
     }
   }
 
-  #desired(registration: PartitionRegistration): DesiredPartition {
-    const desired = desiredOf(registration, this.#options.broker.nodeId);
-    if (this.#isRegistered || desired.state.leader === -1) return desired;
-    if (desired.state.leader === this.#options.broker.nodeId) sometimes('broker: leadership of a former process not taken up');
-    else sometimes('broker: leader of old metadata not followed');
-    return { ...desired, state: { ...desired.state, leader: -1 } };
+  #desired(registration: PartitionRegistration, image: MetadataImage): DesiredPartition {
+    const { nodeId } = this.#options.broker;
+    const desired = desiredOf(registration, nodeId);
+    if (this.#isRegistered) {
+      const unconfiguredPath = unconfiguredPathOf(image, registration, nodeId);
+      return unconfiguredPath === null ? desired : { ...desired, unconfiguredPath };
+    }
+    if (desired.state.leader === nodeId) sometimes('broker: leadership of a former process not taken up');
+    else if (desired.state.leader !== -1) sometimes('broker: leader of old metadata not followed');
+    return { ...desired, state: { ...desired.state, leader: -1 }, isBeforeRegistration: true };
   }
 }
 

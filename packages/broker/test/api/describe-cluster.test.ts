@@ -21,6 +21,7 @@ async function describeFor({ wantsMachines, isAuthorized }: { wantsMachines: boo
     fenced: false,
     inControlledShutdown: false,
     logDirs: [],
+    logDirPaths: [],
     cordonedLogDirs: null,
     fileSettings: null,
     machine: 'node-7',

@@ -26,6 +26,7 @@ async function partitionFor(version: number) {
     fenced: false,
     inControlledShutdown: false,
     logDirs: [],
+    logDirPaths: [],
     cordonedLogDirs: null,
     fileSettings: null,
     machine: null,

@@ -21,6 +21,7 @@ export type FindingKind =
   | 'unreachable'
   | 'stale_metadata'
   | 'failed_disk'
+  | 'missing_disk'
   | 'full_disk'
   | 'low_disk'
   | 'damaged_data'

@@ -7,6 +7,7 @@ import { cpuLimitRemedy, hasSlowDisk, isThrottled, throttlingText } from './cpu-
 import { damageFindings } from './damage-rules.ts';
 import { brokersNamed, failedDiskRemedy, partitionsHave, type HealthFinding, type HealthImpact } from './finding.ts';
 import { droppedLogFindings } from './log-rules.ts';
+import { missingDiskFindings } from './missing-disk-rules.ts';
 import type { PartitionProblems } from './partition-problems.ts';
 import { sickBrokerRemedy, sickBrokerText } from './sick-broker-text.ts';
 import { storeFindings } from './store-rules.ts';
@@ -34,6 +35,7 @@ export function assessHealth(facts: HealthFacts): HealthFinding[] {
     ...[...connectionLimits(facts)].map(([nodeId, limit]) => connectionFinding(nodeId, limit)),
     ...clockFindings(reports),
     ...addressFindings(facts),
+    ...missingDiskFindings(reports),
     ...partitionFindings(facts),
     ...nodeFindings(facts),
     ...[...directoriesOf(facts)].flatMap(([nodeId, directories]) => directories.flatMap((one) => diskFindings(nodeId, one))),

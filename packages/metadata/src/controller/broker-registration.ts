@@ -13,6 +13,7 @@ import { metadataVersionFeature, supportsRememberedSettings } from '../features.
 import { droppedSettings, requiredSettingsOf } from '../file-settings.ts';
 import type { MetadataImage } from '../image.ts';
 import type { BrokerRegistration } from '../image-parts.ts';
+import { nextLogDirPaths } from '../log-dir-paths.ts';
 import { isReservedDirectory } from '../partition-registration.ts';
 import type { BrokerFeature } from '../records.ts';
 import { apiError, type ApiError } from './api-error.ts';
@@ -68,6 +69,7 @@ export function brokerRegistration(
     fenced: isAmendment ? existing.fenced : true,
     inControlledShutdown: isAmendment && existing.inControlledShutdown,
     logDirs: request.logDirs,
+    logDirPaths: nextLogDirPaths(image, request),
     // Keep directories cordoned until the broker reports otherwise, so that it gets no replicas that would have to move again.
     cordonedLogDirs: existing?.cordonedLogDirs?.filter((directory) => request.logDirs.includes(directory)) ?? null,
   });

@@ -10,6 +10,7 @@ import type { ConfigView } from '../config/config-view.ts';
 import { isDirectoryOnline } from '../describe/partition-status.ts';
 import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
+import { unconfiguredPathOf } from '../log-dir-paths.ts';
 import {
   directoryIds,
   directoryOf,
@@ -128,7 +129,8 @@ export class Decision {
         const writable = preferring(candidates, (id) => !sickBrokers.hasBadDisk(id));
         return successors.best(writable, key, before, nowMs);
       },
-      hasLostDirectory: (id) => this.#hasLostDirectory(id, directoryOf(before, id)),
+      hasLostDirectory: (id) =>
+        this.#hasLostDirectory(id, directoryOf(before, id)) && unconfiguredPathOf(this.#image, before, id) === null,
       minIsr: config.minIsr,
       elrEnabled: this.#image.isElrEnabled(),
       defaultDirectory: (id) => defaultDirectory(this.#image, id),

@@ -3,15 +3,19 @@
  *
  * An unclean election may lose committed records and ignores the topic's config. A request without a partition list covers all
  * partitions, and its response omits those that needed no election.
+ *
+ * If no replica can lead, an unclean election gives up those on disks that are no longer configured, and they start empty.
  */
 
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode, type ElectLeadersRequest, type ElectLeadersResponseDraft } from '@jackdaw/protocol';
 import type { MetadataImage } from '../image.ts';
+import type { TopicImage } from '../image-parts.ts';
+import { unconfiguredPathOf } from '../log-dir-paths.ts';
 import { hasPreferredLeader, type PartitionRegistration } from '../partition-registration.ts';
 import { noLeader } from '../records.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
-import { Decision } from './decision.ts';
+import { Decision, defaultDirectory } from './decision.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 type Response = ElectLeadersResponseDraft;
@@ -73,11 +77,23 @@ function electOne(
     return apiError('PREFERRED_LEADER_NOT_AVAILABLE', message);
   }
   const election = isUnclean ? 'unclean' : 'preferred';
-  if (decision.changePartition(topic, partitionId, { election }) !== null) {
+  const isElected = decision.changePartition(topic, partitionId, { election }) !== null;
+  if (isElected || (isUnclean && electEmptyReplica(image, decision, topic, partitionId))) {
     sometimes('controller: leader elected on demand');
     return noError;
   }
   return isUnclean
     ? apiError('ELIGIBLE_LEADERS_NOT_AVAILABLE', 'Eligible topic partition leaders are not available.')
     : apiError('PREFERRED_LEADER_NOT_AVAILABLE', 'The preferred leader was not available.');
+}
+
+/** Moves the replicas of running brokers off their unconfigured disks, and elects one. Returns false if there are none. */
+function electEmptyReplica(image: MetadataImage, decision: Decision, topic: TopicImage, partitionId: number): boolean {
+  const before = decision.partition(topic.id, partitionId);
+  const emptyReplicas = before?.replicas.filter(
+    (id) => image.isActiveBroker(id) && unconfiguredPathOf(image, before, id) !== null,
+  );
+  if (emptyReplicas === undefined || emptyReplicas.length === 0) return false;
+  const directories = new Map(emptyReplicas.map((id) => [id, defaultDirectory(image, id)]));
+  return decision.changePartition(topic, partitionId, { election: 'unclean', directories, emptyReplicas }) !== null;
 }

@@ -42,7 +42,7 @@ export interface PartitionChangeInput {
   readonly isFarBehind?: (brokerId: NodeId) => boolean;
   /** Narrows the remaining candidates to those that lose the fewest uncommitted records. */
   readonly bestSuccessors?: (candidates: readonly NodeId[]) => readonly NodeId[];
-  /** Whether the broker registered without its replica's directory, which means that the disk and its records are gone. */
+  /** Whether the replica's disk has failed or was replaced, so that its records are gone. */
   readonly hasLostDirectory?: (brokerId: NodeId) => boolean;
   /**
    * Called when no in-sync replica is left to take over. Returns the candidate, a replica with a longer log, or `noLeader` while

@@ -289,6 +289,7 @@ function registration(cluster: TestController): Record<string, unknown> {
     rack: null,
     isMigratingZkBroker: false,
     logDirs: broker?.logDirs ?? [],
+    logDirPaths: [],
     wholeSinceIncarnationIds: [],
     fallbackHosts: [],
   };

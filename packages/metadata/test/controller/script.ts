@@ -282,7 +282,8 @@ function decisionText({ records, events }: ControllerDecision): string {
 }
 
 function recordText({ type, ...fields }: MetadataRecord): string {
-  const hidden = type === 'registerBroker' ? ['endPoints', 'features', 'logDirs', 'isMigratingZkBroker'] : ['directories'];
+  const hidden =
+    type === 'registerBroker' ? ['endPoints', 'features', 'logDirs', 'logDirPaths', 'isMigratingZkBroker'] : ['directories'];
   const shown = Object.entries(fields).filter(([name, value]) => !hidden.includes(name) && !isUsual(type, name, value));
   return `${type} ${valueText(Object.fromEntries(shown))}`;
 }

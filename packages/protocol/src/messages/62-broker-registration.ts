@@ -53,6 +53,8 @@ export const brokerRegistrationRequest = message(
     fallbackHosts: tagged(ownTag + 3, since(4, array(string))),
     /** What the broker's config file says about the settings that guard data or access. */
     fileSettings: tagged(ownTag + 4, since(4, nullable(array({ name: string, value: string })), null)),
+    /** The entries of `log.dirs`. The id is zero if the directory could not be opened. */
+    logDirPaths: tagged(ownTag + 5, since(4, array({ id: uuid, path: string }))),
   },
 );
 export type BrokerRegistrationRequest = Body<typeof brokerRegistrationRequest>;

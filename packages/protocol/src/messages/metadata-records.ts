@@ -56,6 +56,8 @@ export const registerBrokerRecord = message(
     instance: tagged(ownTag + 1, since(4, int32, 1)),
     /** What the broker's config file says about the settings that guard data or access. Null below `jackdaw.version` 8. */
     fileSettings: tagged(ownTag + 2, since(4, nullable(array({ name: string, value: string })), null)),
+    /** The broker's directories, including the missing ones that still hold replicas. Empty below `jackdaw.version` 8. */
+    logDirPaths: tagged(ownTag + 3, since(4, array({ id: uuid, path: string, isConfigured: boolean }))),
   },
 );
 export type RegisterBrokerRecord = Body<typeof registerBrokerRecord>;

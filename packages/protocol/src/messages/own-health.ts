@@ -96,6 +96,16 @@ export const describeHealthResponse = message(
     lastLogDropMs: tagged(7, int64),
     /** The data, metadata and store directories that other users of the broker's machine can enter. */
     openDirectories: tagged(12, array(string)),
+    /** The directories that are no longer in `log.dirs`, but hold the last replicas of offline partitions. */
+    missingDisks: tagged(
+      40,
+      array({
+        path: string,
+        partitionCount: int32,
+        /** A few of them, of the topics that the user may describe. */
+        partitions: array({ topicName: string, partition: int32 }),
+      }),
+    ),
     /** The settings without which the cluster refuses a broker, unless its config file turns them off. */
     requiredSettings: tagged(20, array(string)),
     /** The settings that guard data or access, and differ between the brokers' config files or from the cluster's value. */

@@ -60,6 +60,8 @@ export class SimNode {
   fs: ProcessFs | null = null;
   broker: Broker | null = null;
   services: BrokerServices | null = null;
+  /** Settings that replace the plan's from the next start on. */
+  settingOverrides: Readonly<Record<string, string>> = {};
   /** The number of times that the broker has been started. */
   starts = 0;
   /** True if the last process ended without having been asked to stop. */
@@ -228,7 +230,7 @@ export class SimNode {
   }
 
   #config(): BrokerConfig {
-    const { settings } = this.#options;
+    const settings = { ...this.#options.settings, ...this.settingOverrides };
     const forClients = this.isBroker ? `${clientProtocol(settings)}://${this.host}:${clientPort},` : '';
     const sets = Object.entries({
       ...settings,

@@ -13,7 +13,7 @@ const topicId = 'AAAAAAAAAAAAAAAAAAAAbA';
 
 function broker(brokerId: number, brokerEpoch = brokerId): MetadataRecord {
   const rest = { incarnationId: topicId, endPoints: [], features: [], rack: null, machine: null, instance: 1, fenced: false };
-  const flags = { inControlledShutdown: false, logDirs: [], cordonedLogDirs: null, isMigratingZkBroker: false };
+  const flags = { inControlledShutdown: false, logDirs: [], logDirPaths: [], cordonedLogDirs: null, isMigratingZkBroker: false };
   return { type: 'registerBroker', brokerId, brokerEpoch, fileSettings: null, ...rest, ...flags };
 }
 

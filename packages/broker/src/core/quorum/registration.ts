@@ -15,6 +15,7 @@ export interface RegistrationInfo {
   /** The Kafka listeners plus the gRPC listener, which followers look up by name. */
   readonly listeners: readonly BoundListener[];
   readonly logDirs: readonly string[];
+  readonly logDirPaths: readonly { readonly id: string; readonly path: string }[];
   readonly previous: PreviousRun;
 }
 
@@ -43,6 +44,7 @@ export function registrationOf(config: BrokerConfig, info: RegistrationInfo): Br
     machine: config.machine,
     instance: config.instance,
     logDirs: [...info.logDirs],
+    logDirPaths: [...info.logDirPaths],
     previousBrokerEpoch: info.previous.brokerEpoch,
     wholeSinceIncarnationIds: [...info.previous.incarnationIds],
   };

@@ -37,6 +37,10 @@ export interface DesiredPartition {
   readonly elr?: readonly NodeId[];
   /** The log directory that the controller has recorded for this replica. */
   readonly directoryId: string | null;
+  /** That directory's path, if it is no longer in `log.dirs`. */
+  readonly unconfiguredPath?: string | null;
+  /** True while the metadata lacks this process's registration, and so cannot tell what has become of the directory. */
+  readonly isBeforeRegistration?: boolean;
 }
 
 /** Notified of appends, of changes to the high watermark or log start offset, and of role changes. */

@@ -189,7 +189,8 @@ function keyOf(topicId: string, partition: number): string {
  * Returns the error that keeps a replica without a local log offline because its recorded directory has failed, or null.
  *
  * Such a replica is not recreated in another directory, or a dead disk's partitions would fill the remaining disks (KIP-858). It
- * is recreated only at a later startup, once the disk has been replaced or removed from `log.dirs`.
+ * is recreated only at a later startup, once the disk has been replaced, or was removed from `log.dirs` and another replica
+ * leads.
  */
 export function failureOfDisk({ name, desired }: Partition, { failed, directoryIds: online }: LogManager): Error | null {
   const { directoryId } = desired;

@@ -51,6 +51,8 @@ export class ReplicaLogs {
   #waitingForMetadata: (() => void)[] = [];
   /** Corrupt logs that stay closed until their partition has a leader. */
   readonly #awaitingElection = new Map<Partition, AwaitingElection>();
+  /** Wakes the replicas whose missing log is not created yet, because another disk may hold it. */
+  readonly #awaitingDisk = new Map<Partition, () => void>();
   #isClosed = false;
 
   constructor(options: ReplicaLogsOptions, replicaOf: FindReplica) {
@@ -71,6 +73,7 @@ export class ReplicaLogs {
   /** Called when the replica's metadata changes. */
   onUpdate(replica: Partition): void {
     this.#awaitingElection.get(replica)?.wake();
+    this.#awaitingDisk.get(replica)?.();
   }
 
   onMetadataCurrent(): void {
@@ -90,6 +93,10 @@ export class ReplicaLogs {
    */
   async getOrCreate(localReplica: Partition, key: PartitionKey): Promise<PartitionLog | null> {
     const { logManager, logConfig, events } = this.#options;
+    if (mayBeOnOtherDisk(localReplica) && logManager.get(key.topicName, key.partition) === undefined) {
+      await this.#untilCreatable(localReplica);
+      if (localReplica.isRemoved || this.#isClosed) return null;
+    }
     try {
       if (logManager.failed.length > 0 && logManager.get(key.topicName, key.partition) === undefined) {
         await this.#untilCurrent(localReplica);
@@ -140,10 +147,26 @@ export class ReplicaLogs {
     }
   }
 
+  async #untilCreatable(replica: Partition): Promise<void> {
+    let isReported = false;
+    while (mayBeOnOtherDisk(replica) && !replica.isRemoved && !this.#isClosed) {
+      const path = awaitedPathOf(replica);
+      if (path !== null && !isReported) {
+        const problem = `${replica.name} stays offline, because it is in ${path}, which is no longer in log.dirs`;
+        this.#options.events.onFailure(replica, new Error(`${problem}; \`jackdaw cluster health\` has the remedy`));
+        isReported = true;
+      }
+      await new Promise<void>((wake) => this.#awaitingDisk.set(replica, wake));
+    }
+    this.#awaitingDisk.delete(replica);
+  }
+
   /** Makes the pending opens check again whether they must still wait. */
   wakeWaiting(): void {
     for (const wake of this.#waitingForMetadata.splice(0)) wake();
     for (const { wake } of this.#awaitingElection.values()) wake();
+    for (const wake of this.#awaitingDisk.values()) wake();
+    this.#awaitingDisk.clear();
   }
 
   /** Settles a salvage once the controller has elected a leader. The log stays closed until then. */
@@ -224,6 +247,18 @@ export class ReplicaLogs {
     this.#lightSlice.count++;
     return this.#lightSlice.begun;
   }
+}
+
+/**
+ * Returns the unconfigured directory that keeps a replica offline, or null. Once another replica leads, the records are safe
+ * there, and this one is created on a remaining disk.
+ */
+export function awaitedPathOf({ desired, log }: Partition): string | null {
+  return log === null && desired.state.leader < 0 ? (desired.unconfiguredPath ?? null) : null;
+}
+
+function mayBeOnOtherDisk(replica: Partition): boolean {
+  return replica.desired.isBeforeRegistration === true || awaitedPathOf(replica) !== null;
 }
 
 /** Parses `<topic>-<partition>`. The topic name may contain dashes too. */

@@ -17,13 +17,17 @@ import { cleanerSymptoms } from './cleaner-symptom.ts';
 import type { CpuThrottling } from './cpu-throttling.ts';
 import { findFailureRisks, type FailureRiskParts } from './failure-risks.ts';
 import type { IgnoredConfigs } from './ignored-configs.ts';
+import { missingDisksOf } from './missing-disks.ts';
 import { peerSource, runningNodes, type PeerSourceParts } from './peer-source.ts';
 import type { RequestOutcomes } from './request-outcomes.ts';
 
 export interface HealthMonitorParts extends PeerSourceParts {
   readonly services: PeerSourceParts['services'] & FailureRiskParts['services'];
   readonly logManager: LogManager;
-  readonly replica: { readonly replicas: Pick<ReplicaManager, 'get'>; readonly tails: Pick<UncommittedTails, 'handoverMs'> };
+  readonly replica: {
+    readonly replicas: Pick<ReplicaManager, 'get' | 'partitions'>;
+    readonly tails: Pick<UncommittedTails, 'handoverMs'>;
+  };
   readonly features: Pick<FeatureHost, 'missingRecords'>;
   readonly sickness: SicknessWatch;
   readonly outcomes: RequestOutcomes;
@@ -65,6 +69,10 @@ export class HealthMonitor {
       wallClockMs: Math.round(environment.platform.clock.wallMs()),
       connectionLimit: outcomes.connectionLimit,
       directories: this.#directories(),
+      missingDisks: missingDisksOf(
+        { nodeId: environment.config.nodeId, image: core.metadata.image, replicas: this.#parts.replica.replicas },
+        mayName,
+      ),
       slowestLogDir,
       fsyncMs,
       loopBusyPercent: Math.round(100 * sickness.loopBusyShare),

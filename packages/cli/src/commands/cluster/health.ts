@@ -344,6 +344,7 @@ const findingLabels: Readonly<Record<FindingKind, string | null>> = {
   suspect_address: 'Address',
   full_disk: 'Full disk',
   failed_disk: 'Failed disk',
+  missing_disk: 'Missing disk',
   damaged_data: 'Damage',
   dropped_logs: 'Dropped logs',
   tier_gap: 'Gap in the tier',
