@@ -66,10 +66,10 @@ const { outputFiles, metafile } = await build({
   absWorkingDir: root,
 });
 const files = new Map(outputFiles.map(({ path, contents }) => [relative(to, path), Buffer.from(contents)]));
-// Terser's choice of variable names compresses 4 % better than esbuild's. Its other optimizations gain little and are slow.
+// After compression, Terser's output is about 5 % smaller than esbuild's, mostly because of its choice of variable names.
 for (const [name, content] of files) {
   if (!name.endsWith('.js')) continue;
-  const { code = '' } = await minify(String(content), { module: true, compress: false });
+  const { code = '' } = await minify(String(content), { module: true });
   files.set(name, Buffer.from(code));
 }
 for (const name of ['index.html', 'favicon.svg']) files.set(name, readFileSync(join(from, name)));
