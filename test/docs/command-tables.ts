@@ -88,7 +88,7 @@ export const elsewhere: readonly Elsewhere[] = [
     words: 'docs/operate/migration.md',
   },
   {
-    command: /^jackdaw (login|whoami|logout) --profile acme/,
+    command: /^jackdaw (acl allow Group:\/payments |(login|whoami|logout) --profile acme)/,
     step: 'single sign-on with Keycloak',
     file: 'test/sso/keycloak/main.ts',
     words: 'docs/operate/single-sign-on.md',

@@ -5,7 +5,6 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, request, type Server } from 'node:http';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { createAcls } from '@jackdaw/client';
 import { newAuthority, newCertificate } from '@jackdaw/client/security';
 import { jackdawBin, makeDirectory, TestProcess } from '@jackdaw/harness';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
@@ -98,9 +97,6 @@ export async function startExample({
       'connection.failed.authentication.delay.ms': 0,
     },
   });
-  const allow = { host: '*', permission: 'ALLOW', operation: 'ALL', resourceType: 'TOPIC', patternType: 'PREFIXED' } as const;
-  const acls = ['payments', 'people'].map((team) => ({ ...allow, principal: `Group:/${team}`, resourceName: `${team}-` }));
-  for (const { error } of await createAcls(await cluster.client(), acls)) assert.equal(error, undefined);
 
   const home = makeDirectory('sso');
   const profiles = join(home, 'jackdaw');
@@ -111,17 +107,21 @@ export async function startExample({
   const ofAdmin = Object.entries(properties).map(([key, value]) => `${key}=${value.replaceAll('\n', '\\n')}`);
   writeIn(profiles, 'admin.properties', ofAdmin.join('\n'));
   const env = { ...process.env, XDG_CONFIG_HOME: home, BROWSER: join(home, 'no-browser') };
+  const jackdaw = (command: string, name = 'acme'): TestProcess =>
+    new TestProcess(
+      { file: process.execPath, args: [jackdawBin, ...command.split(' '), '--profile', name], env },
+      { name: command },
+    );
+  const grant = /^ *jackdaw (acl allow Group:.*)$/m.exec(readManual())?.[1] ?? assert.fail('the example grants no access');
+  for (const team of ['payments', 'people'])
+    await outputOf(jackdaw(grant.replaceAll("'", '').replaceAll('payments', team), 'admin'));
 
   const balancer = newBalancer(cluster).listen(balancerPort, '127.0.0.1');
   await once(balancer, 'listening');
   return {
     cluster,
     logins: join(profiles, 'logins'),
-    jackdaw: (command, name = 'acme') =>
-      new TestProcess(
-        { file: process.execPath, args: [jackdawBin, ...command.split(' '), '--profile', name], env },
-        { name: command },
-      ),
+    jackdaw,
     stop: async () => {
       balancer.close().closeAllConnections();
       await cluster.stop();
