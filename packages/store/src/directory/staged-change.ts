@@ -56,8 +56,8 @@ export class StagedChange {
    * mount point of an unmounted disk.
    */
   async begin(): Promise<void> {
-    await fileCall(this.#call, () => mkdir(this.#directory));
-    await fileCall(this.#call, () => mkdir(join(this.#directory, this.#token)));
+    await fileCall(this.#call, () => mkdir(this.#directory, dataDirectoryMode));
+    await fileCall(this.#call, () => mkdir(join(this.#directory, this.#token), dataDirectoryMode));
   }
 
   async lock(key: string): Promise<void> {
