@@ -2,13 +2,12 @@
  * Tests that `jackdaw server format` sets the initial voters like `kafka-storage format` when the config has no static voters.
  */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, describeQuorum } from '@jackdaw/client';
-import { brokerCommand, retryUntil, TestProcess } from '@jackdaw/harness';
+import { brokerCommand, makeDirectory, retryUntil, TestProcess } from '@jackdaw/harness';
 import { freePorts } from '@jackdaw/testing';
 import { jackdaw, type Finished } from './jackdaw-process.ts';
 
@@ -22,9 +21,8 @@ interface Node {
 }
 
 /** Writes configs for nodes that have quorum bootstrap servers but no static voters. */
-async function configured(context: TestContext, count: number, roles = 'broker,controller'): Promise<Node[]> {
-  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-voters-'));
-  context.after(() => rmSync(directory, { recursive: true, force: true }));
+async function configured(count: number, roles = 'broker,controller'): Promise<Node[]> {
+  const directory = makeDirectory('voters');
   const ports = await freePorts(2 * count);
   const nodes = Array.from({ length: count }, (_, i) => {
     const [clientPort = 0, controllerPort = 0] = ports.slice(2 * i);
@@ -62,7 +60,7 @@ test(
   '--initial-controllers: nodes formatted with the same list form a cluster with the given directory ids',
   { timeout: 120_000 },
   async (context) => {
-    const nodes = await configured(context, 3);
+    const nodes = await configured(3);
     const list = nodes.map(({ id, controllerPort }, i) => `${id}@127.0.0.1:${controllerPort}:${directoryIds[i]}`).join(',');
     const clusterIds = new Set<string | undefined>();
     for (const [i, node] of nodes.entries()) {
@@ -85,7 +83,7 @@ test(
   '--standalone creates a cluster that a node with --no-initial-controllers joins as an observer',
   { timeout: 120_000 },
   async (context) => {
-    const [first, second] = (await configured(context, 2)) as [Node, Node];
+    const [first, second] = (await configured(2)) as [Node, Node];
     const clusterId = (await jackdaw(['server', 'random-uuid'])).stdout.trim();
     assert.equal((await format(first, '-t', clusterId, '--standalone')).code, 0);
     assert.equal((await format(second, '-t', clusterId, '--no-initial-controllers')).code, 0);
@@ -102,9 +100,9 @@ test(
   },
 );
 
-test('conflicting or malformed voter options are rejected and nothing is formatted', async (context) => {
-  const [node] = (await configured(context, 1)) as [Node];
-  const [broker] = (await configured(context, 1, 'broker')) as [Node];
+test('conflicting or malformed voter options are rejected and nothing is formatted', async () => {
+  const [node] = (await configured(1)) as [Node];
+  const [broker] = (await configured(1, 'broker')) as [Node];
   const id = directoryIds[0];
   for (const [at, words, expected] of [
     [node, ['-s', '-I', `1@h:9:${id}`], /--standalone and --initial-controllers are mutually exclusive/],

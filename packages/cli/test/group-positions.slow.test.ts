@@ -1,6 +1,7 @@
 /** Tests on a real cluster that a group does not lose its position unnoticed: skips (D29), old offsets (D28) and resets (D27). */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   Cluster,
   commitOffsets,
@@ -17,13 +18,14 @@ import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { jackdaw } from './jackdaw-process.ts';
 
 const poolBytes = 400_000;
+const checkIntervalMs = 50;
 let cluster: TestCluster;
 let client: Cluster;
 
 before(async () => {
   const config = {
     'group.initial.rebalance.delay.ms': 0,
-    'offsets.retention.check.interval.ms': 200,
+    'offsets.retention.check.interval.ms': checkIntervalMs,
     'offsets.topic.num.partitions': 1,
     'jackdaw.coordinator.max.bytes': poolBytes,
   };
@@ -105,7 +107,7 @@ test('a reset and a skip are rejected while a consumer that uses assign() is con
   assert.equal(await offsetOf(), 2);
 });
 
-/** Commits an offset that takes about a hundredth of the pool. Only version 1 lets the client set the commit's time. */
+/** Commits an offset that takes about 1.4 % of the pool. Only version 1 lets the client set the commit's time. */
 async function commitAged(groupId: string, committedOffset: number, ageInDays: number): Promise<void> {
   const commitTimestamp = Date.now() - ageInDays * 86_400_000;
   const partitions = [{ partitionIndex: 0, committedOffset, commitTimestamp, committedMetadata: 'x'.repeat(3_500) }];
@@ -123,16 +125,26 @@ test('old offsets stay without counting as lag, and give way to live groups, the
   await cluster.produce('aged', ['a', 'b']);
   const countOf = async (prefix: string) => (await listGroups(client)).filter(({ groupId }) => groupId.startsWith(prefix)).length;
   for (let i = 0; i < 10; i++) await commitAged(`unread-${i}`, 1, 8);
-  for (let i = 0; i < 45; i++) await commitAged(`read-${i}`, 2, 8);
+  for (let i = 0; i < 35; i++) await commitAged(`read-${i}`, 2, 8);
   await cluster.waitFor('no lag', async () =>
     [...((await listGroupLags(client))?.keys() ?? [])].every((id) => !id.includes('read-')),
   );
-  assert.deepEqual([await countOf('unread-'), await countOf('read-')], [10, 45]);
+  assert.deepEqual([await countOf('unread-'), await countOf('read-')], [10, 35]);
   assert.equal((await describeGroupLag(client, 'unread-0'))?.lag, 1);
-  for (let i = 0; i < 20; i++) await commitAged(`live-${i}`, 1, 6);
-  await cluster.waitFor('an eviction', async () => (await countOf('read-')) < 45);
+  let liveCount = 0;
+  const addLiveGroupsUntil = (what: string, isDone: () => Promise<boolean>) =>
+    cluster.waitFor(
+      what,
+      async () => {
+        await commitAged(`live-${liveCount++}`, 1, 6);
+        // Eviction runs in the background. Without this pause, the live groups alone could fill the pool first.
+        await sleep(checkIntervalMs);
+        return isDone();
+      },
+      120_000,
+    );
+  await addLiveGroupsUntil('an eviction', async () => (await countOf('read-')) < 35);
   assert.equal(await countOf('unread-'), 10);
-  for (let i = 20; i < 80; i++) await commitAged(`live-${i}`, 1, 6);
-  await cluster.waitFor('the last eviction', async () => (await countOf('unread-')) === 0);
-  assert.equal(await countOf('live-'), 80);
+  await addLiveGroupsUntil('the last eviction', async () => (await countOf('unread-')) === 0);
+  assert.deepEqual([await countOf('read-'), await countOf('live-')], [0, liveCount]);
 });
