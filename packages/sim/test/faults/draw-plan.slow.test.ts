@@ -54,7 +54,7 @@ test('the sole voter of a quorum is never chosen for disk corruption', () => {
 
 test('plans cover every fault kind, and some have no faults', () => {
   const kinds = new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind)));
-  assert.equal(kinds.size, 84);
+  assert.equal(kinds.size, 85);
   assert.ok(plans.some(({ faults }) => faults.length === 0));
   assert.ok(plans.every(({ faults, chaosMs }) => faults.length <= 20 && faults.every(({ atMs }) => atMs < chaosMs)));
 });
