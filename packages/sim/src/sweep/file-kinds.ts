@@ -50,6 +50,7 @@ export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
   ['meta.properties', required(/^meta\.properties$/)],
   ['last-registration.json', required(/^last-registration\.json$/)],
   ['joiner', optional(/^joiner$/)],
+  ['min-level-reached', optional(/^min-level-reached$/)],
   ['.lock', optional(/^\.lock(-held)?$/)],
   ['.jackdaw-failed', optional(/^\.jackdaw-failed$/)],
 ]);
