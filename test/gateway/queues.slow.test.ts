@@ -114,7 +114,7 @@ test("a release uses the given delay or the job's own backoff and attempts, and 
 });
 
 test('a job that is added over HTTP is stored as the library stores it, and shares its ids', async () => {
-  const queue = await createQueue('added', { partitions: 6 });
+  const queue = await createQueue('added', { partitions: 6, ordered: true });
   const options = {
     key: 'é',
     attempts: 7,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { nodeCodecs } from '@jackdaw/broker';
-import { Cluster, createTopics, Producer } from '@jackdaw/client';
+import { Cluster, createTopics, listScheduledRecords, Producer } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { binaryRecords, HttpClient, jsonRecords } from './http-client.ts';
 
@@ -103,4 +103,26 @@ test('a read returns the records before one that is too large or in another form
       : `${status} ${/at offset \d+/.exec(text)?.[0]}`;
   };
   assert.deepEqual(await Promise.all([0, 1, 2, 4, 5].map(read)), [[0], '422 at offset 1', [2, 3], '422 at offset 4', [5]]);
+});
+
+test('a scheduled record is replaced and cancelled by its id, whatever its key', async () => {
+  await cluster.createTopic('later', { partitions: 3, configs: { 'jackdaw.schedule.enable': 'true' } });
+  const { data } = (await http.request('GET', '/v3/clusters')).json as { data: { cluster_id: string }[] };
+  const send = async (key: string, value: string | null): Promise<number> => {
+    const named = Object.entries({ 'deliver-id': 'a', 'deliver-to': 'odd', 'deliver-after': '1h' });
+    const headers = named.map(([name, text]) => ({ name, value: Buffer.from(text).toString('base64') }));
+    const body = JSON.stringify({
+      headers,
+      key: { type: 'STRING', data: key },
+      ...(value !== null && { value: { type: 'STRING', data: value } }),
+    });
+    const reply = await http.request('POST', `/v3/clusters/${data[0]?.cluster_id}/topics/later/records`, {
+      body,
+      type: 'application/json',
+    });
+    assert.match(reply.text, /"error_code":200/);
+    return (await listScheduledRecords(await cluster.client(), { topic: 'later', limit: 10 })).length;
+  };
+  for (const key of ['ann', 'bob', 'cy', 'di']) assert.equal(await send(key, 'value'), 1);
+  assert.equal(await send('ed', null), 0);
 });

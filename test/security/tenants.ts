@@ -15,6 +15,7 @@ import {
   type Acl,
   type ConfigResource,
 } from '@jackdaw/client';
+import { nodeCodecs } from '@jackdaw/broker';
 import { errorName } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from '../console-api/api-client.ts';
@@ -156,6 +157,7 @@ async function logIn(cluster: TestCluster, username: string): Promise<User> {
   const password = username === login.username ? login.password : passwordOf(username);
   const kafka = await Cluster.connect({
     bootstrapServers,
+    codecs: nodeCodecs,
     tls: { ca: login.ca },
     sasl: { mechanism: login.mechanism, username, password },
   });
