@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { describeBackup } from '@jackdaw/client';
 import { restartAll } from '../tier/disk-copy.ts';
+import { fastTier, tiered } from '../tier/tiered-cluster.ts';
 import { BackedUpCluster } from './backed-up-cluster.ts';
 
 test('H12: the backup fails in an empty store, until the store is back or the backup is started over', async (t) => {
@@ -38,6 +39,24 @@ test('H12: a single restore point is enough to make an empty store a failure', a
   await jackdaw.createTopic('later');
   await restartAll(jackdaw, () => rmSync(join(cluster.directory, 'store'), { recursive: true }));
   await cluster.whenHealthReports(/has none of the points/);
+});
+
+test('a cluster that is wiped tiers and backs up into the same store without a command', async (t) => {
+  const cluster = await BackedUpCluster.start(t, { config: fastTier });
+  const { jackdaw } = cluster;
+  const fill = async (value: string): Promise<void> => {
+    await jackdaw.createTopic('orders', { partitions: 1, configs: tiered });
+    await jackdaw.produce('orders', [value]);
+    await jackdaw.waitFor('the tier', async () =>
+      /remotelogmetadatacount\{topic="orders"\} 1/.test(await cluster.adminPage('/metrics')),
+    );
+    await cluster.nextPoint();
+  };
+  await fill('before');
+  await restartAll(jackdaw, () => rmSync(join(jackdaw.directory, '1'), { recursive: true }));
+  await fill('after');
+  assert.deepEqual(await jackdaw.values('orders'), ['after']);
+  assert.doesNotMatch(await cluster.adminPage('/health/ready'), /warnings/);
 });
 
 test('verify and rehearse fail if the newest point is over a day old, but a restore does not', async (t) => {

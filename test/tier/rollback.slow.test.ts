@@ -129,7 +129,7 @@ test('H12: the snapshot of a running broker is noticed, although the leader epoc
   await retryUntil('a snapshot', () => {
     rmSync(`${directory}-copy`, { recursive: true, force: true });
     cpSync(directory, `${directory}-copy`, { recursive: true, filter: (path) => !/(sync-mark|\.lock)$/.test(path) });
-    return Promise.resolve();
+    return Promise.resolve(true);
   });
   await jackdaw.produce('orders', undone);
   await cluster.whenOffloaded('orders');
