@@ -137,9 +137,9 @@ function expectSecretPassword({ username, password }: BrokerLogin): void {
   const isEmpty = password.trim() === '';
   if (!isEmpty && password !== passwordPlaceholder && password !== '…') return;
   const problem =
-    `the inter-broker password of "${username}" is ${isEmpty ? 'empty' : `the placeholder "${password}"`}, so any machine could ` +
-    'join as a broker and read all data; put the same secret in the JAAS config of every node, and check any variable or file ' +
-    'that it references. For a running cluster, see docs/operate/security.md#rotate-the-inter-broker-password';
+    `the inter-broker password of "${username}" is ${isEmpty ? 'empty' : `the placeholder "${password}"`}, so any machine ` +
+    'could join as a broker and read all data; put the same secret in the JAAS config of every node, and check any variable ' +
+    'or file that it references. For a running cluster, see docs/operate/security.md#rotate-the-inter-broker-password';
   throw new SaslSettingError('sasl.jaas.config', problem);
 }
 

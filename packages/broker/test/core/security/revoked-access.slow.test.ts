@@ -161,7 +161,7 @@ test("an access token's connections and delegation tokens end when its name is g
   await assert.rejects(open(t, token), /Authentication failed/);
 });
 
-test('a shared user, a PLAIN user and an existing SCRAM user keep their delegation tokens when they get a password', async (t) => {
+test('a shared user, a PLAIN user and an existing SCRAM user keep their tokens when they get a password', async (t) => {
   await createUser('existing');
   await openOnAll(t, withPassword('existing'));
   const logins: Readonly<Record<string, Sasl>> = {
