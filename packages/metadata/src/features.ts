@@ -118,6 +118,19 @@ export function supportsLogDirPaths(image: Pick<ImageContents, 'features'>): boo
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/**
+ * Whether the id of a job or a scheduled record selects its partition, and removing a job frees its id. A broker of 0.8.0 would
+ * partition by key, and keep the id.
+ */
+export function supportsIdPartitioning(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
+/** Whether a leader may be asked to search its log for unscheduled records, which a broker of 0.8.0 cannot do. */
+export function supportsUnscheduledSearch(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

@@ -43,6 +43,8 @@ export {
   supportsOffsetJumps,
   supportsStoreRecords,
   supportsRecopy,
+  supportsIdPartitioning,
+  supportsUnscheduledSearch,
   transactionVersionFeature,
 } from './features.ts';
 export { failedUpdateFeatures, invalidUpdate } from './controller/update-features.ts';

@@ -5,7 +5,7 @@
  */
 import { expectDefined, limitTable } from '@jackdaw/base';
 import { partitionForKey } from '@jackdaw/client';
-import { clientHost, type ScheduledTopic } from '@jackdaw/metadata';
+import { supportsIdPartitioning, clientHost, type ScheduledTopic } from '@jackdaw/metadata';
 import {
   batchCrc,
   ErrorCode,
@@ -34,7 +34,7 @@ import {
 import { rejected, type CheckResult, type ValidatedBatch } from '../../core/append/append-check.ts';
 import { to } from '../../core/security/access-guard.ts';
 import { principalText } from '../../core/security/principal.ts';
-import { jobIdScopeIn, supportsIdPartitioning } from '../delivery/id-scope.ts';
+import { jobIdScopeIn } from '../delivery/id-scope.ts';
 import { firstCronOccurrence } from './cron-calendar.ts';
 import { targetProblem } from './delivery-targets.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';

@@ -3,12 +3,11 @@
  * removals. `SharePartitionLeader` consults it, and persists the changes.
  */
 import { rethrowIfAssertion, type Clock } from '@jackdaw/base';
-import { queueKindIn, type MetadataImage } from '@jackdaw/metadata';
+import { supportsIdPartitioning, queueKindIn, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, queueNames } from '@jackdaw/protocol';
 import { acknowledgeType, DeliveryPacer, lengthOf } from '@jackdaw/share';
 import type { Acknowledgement, OffsetRange, RecordAction, SharePartition, SharePartitionKey, ShareWrite } from '@jackdaw/share';
 import type { LeaderPartition } from '../../core/replica/topic-lookup.ts';
-import { supportsIdPartitioning } from '../delivery/id-scope.ts';
 import { readJobPolicies, withPolicies, type JobPolicies } from './job-policies.ts';
 import type { KeyReader } from './read-keys.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';

@@ -5,7 +5,7 @@
  * Producers can write until the leaders apply the change. So the leaders search again afterwards, and if they find a record, the
  * broker restores the previous configs.
  */
-import { apiError, jackdawLevel, type ApiError } from '@jackdaw/metadata';
+import { apiError, supportsUnscheduledSearch, type ApiError } from '@jackdaw/metadata';
 import { ErrorCode, errorName, fenceActions } from '@jackdaw/protocol';
 import type { BrokerServices } from '../../../api/dispatch/broker-services.ts';
 import type { AlterationResult } from '../../../api/shared/config-alterations.ts';
@@ -37,8 +37,7 @@ export class Enabling {
 
   /** Returns null if the change may be forwarded. */
   async prepare(validateOnly: boolean): Promise<ApiError | null> {
-    // A leader of 0.8.0 cannot search.
-    const canSearch = jackdawLevel(this.#broker.image()) >= 8;
+    const canSearch = supportsUnscheduledSearch(this.#broker.image());
     this.#mustSearchAgain = canSearch && !validateOnly;
     const search = (): Promise<PartitionCount[]> => (canSearch ? this.#send(fenceActions.findUnscheduled) : this.#countAll());
     const problem = this.#problemOf(await countWithRetries(this.#broker, search));
