@@ -5,13 +5,13 @@
 #   docker-engine.sh up      installs what is missing, starts the engine, and builds the base images of deploy/Dockerfile
 #   docker-engine.sh down    stops the engine, if `up` started it; packages and images stay, so the next `up` takes seconds
 #
-# The base images are substitutes for Docker's official Debian and Node.js images. The Node.js one has Node and npm in /usr/local
-# and the user `node`. It also trusts this machine's CA certificates, so that `npm ci` works inside a build.
+# The base images are substitutes for Docker's official Debian and Node.js images. The Node.js ones have Node and npm in
+# /usr/local and the user `node`. They also trust this machine's CA certificates, so that `npm ci` works inside a build.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/.." && pwd)
-major=$(sed -n 's/^ARG NODE_MAJOR=//p' "$top/deploy/Dockerfile")
+# The Kubernetes tests also build the image of 0.8.0, which is based on Node.js 24.
+majors=("$(sed -n 's/^ARG NODE_MAJOR=//p' "$top/deploy/Dockerfile")" 24)
 release=bookworm
-image=node:$major-$release-slim
 plain=debian:$release-slim
 # A separate pid file ensures that this script never stops an engine that it did not start.
 pid_file=/run/jackdaw-docker-engine.pid
@@ -41,8 +41,9 @@ start_engine() {
   return 1
 }
 
-# Builds a minimal Debian image, and adds Node and npm from the npm registry.
-make_base_image() {
+# make_base_image IMAGE MAJOR: builds a minimal Debian image, and adds Node and npm from the npm registry.
+make_base_image() (
+  image=$1 major=$2
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT
   mkdir -p "$work/node" "$work/npm"
@@ -64,9 +65,9 @@ chroot "\$1" useradd --uid 1000 --create-home --shell /bin/bash node
 cp $certificates "\$1$certificates"
 END
   chmod 755 "$work" "$work/customize"
-  mmdebstrap --quiet --variant=minbase --include=ca-certificates --customize-hook="$work/customize" "$release" - |
+  mmdebstrap --quiet --variant=minbase --include=ca-certificates,libatomic1 --customize-hook="$work/customize" "$release" - |
     docker import --change "ENV NODE_EXTRA_CA_CERTS=$certificates" --change 'CMD ["node"]' - "$image" >/dev/null
-}
+)
 
 make_plain_image() {
   mmdebstrap --quiet --variant=minbase "$release" - | docker import --change 'CMD ["bash"]' - "$plain" >/dev/null
@@ -74,15 +75,19 @@ make_plain_image() {
 
 # deploy/Dockerfile needs the license of Node.js, so an image without it is rebuilt.
 has_base_image() {
-  docker image inspect "$image" >/dev/null 2>&1 && docker run --rm --network none "$image" test -f /usr/local/LICENSE
+  docker image inspect "$1" >/dev/null 2>&1 && docker run --rm --network none "$1" test -f /usr/local/LICENSE
 }
 
 up() {
+  local major images=()
   install_packages
   start_engine
-  has_base_image || make_base_image
+  for major in "${majors[@]}"; do
+    images+=("node:$major-$release-slim")
+    has_base_image "${images[-1]}" || make_base_image "${images[-1]}" "$major"
+  done
   docker image inspect "$plain" >/dev/null 2>&1 || make_plain_image
-  echo "Docker $(docker version --format '{{.Server.Version}}') runs and has $image and $plain"
+  echo "Docker $(docker version --format '{{.Server.Version}}') runs and has ${images[*]} and $plain"
 }
 
 down() {

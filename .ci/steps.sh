@@ -18,7 +18,6 @@ suite gate 'must pass before a change lands'
 background_step "simulator: a few seeds" 20 at_low_priority program $sim --seeds 30 --first-seed 1 --jobs 2 --check-determinism 15
 background_step "lint and format" 5 npm run --silent lint
 step "upgrade from 0.8.0" 10 bash test/upgrade/run.sh 88a1cfc9e
-step "the newest Node" 4 bash test/install/newest-node.sh
 step "tests" 15 npm test
 await_background_steps
 step "faults: a killed leader and controller" 4 program $faults --only kill-leader,kill-controller --cycles 1 --seed 1 --slack 3
@@ -151,10 +150,10 @@ step "commands and routes of 0.8.0" 15 bash test/compatibility/run.sh 88a1cfc9e
 suite packaging 'npm packages, the Debian package, the container image and the Helm chart' \
   '*package.json' package-lock.json bin scripts deploy docker-compose.yml .github test/{install,containers,alerts} \
   packages/{cli/bin,cli/src/scripts,testing/entry}
-step "installation" 10 bash test/install/run.sh 20 24
-step "installation of the test cluster" 8 bash test/install/testing.sh 20 24
-step "installation of the queue library" 8 bash test/install/queue.sh 20 24
-step "installation of the queue library by itself" 5 bash test/install/queue-alone.sh 20 24
+step "installation" 10 bash test/install/run.sh
+step "installation of the test cluster" 8 bash test/install/testing.sh
+step "installation of the queue library" 8 bash test/install/queue.sh
+step "installation of the queue library by itself" 5 bash test/install/queue-alone.sh
 step "GitHub Actions workflows" 5 workflows
 step "a release from a clean checkout" 30 with_docker with_helm bash test/install/release.sh
 step "Debian package" 10 bash test/install/debian.sh
@@ -238,14 +237,8 @@ step "all clients with TLS and SASL: Java" 25 program $matrix --secure --only ja
 step "all clients with TLS and SASL: the others" 25 program $matrix --secure \
   --only confluent-kafka,kafka-python,kafkajs,franz-go,sarama
 
-suite weekly_node 'all tests, on the oldest supported Node.js and on the newest, also as an ordinary user'
-# As on a developer's machine, npm test runs without root, in a path with spaces and accents.
-as_user='bash test/install/as-user.sh'
-step "oldest Node.js: npm test" 20 bash test/install/with-node.sh 20.19 $as_user npm test
-step "oldest Node.js: slow files" 90 bash test/install/with-node.sh 20.19 npm run test:slow
-step "newest LTS: npm test" 20 bash test/install/with-node.sh lts $as_user npm test
-step "newest LTS: slow files" 90 bash test/install/with-node.sh lts npm run test:slow
-step "newest Node.js: npm test" 20 bash test/install/with-node.sh latest $as_user npm test
+suite weekly_user "npm test as on a developer's machine: without root, in a path with spaces and accents"
+step "npm test as an ordinary user" 20 bash test/install/as-user.sh npm test
 
 suite weekly_seeds 'enough simulator seeds to require every coverage point'
 step "simulator: 5,000 seeds" 300 program $sim --seeds 5000 --first-seed $((first_seed + 1000)) $(checkpoint --resume seeds.json)

@@ -1,5 +1,5 @@
-# Proposes dependency updates, in one pull request for each ecosystem. The gate tests them on the oldest supported Node.js, where
-# `npm ci --engine-strict` rejects a package that needs a newer one.
+# Proposes dependency updates, in one pull request for each ecosystem. In the gate, `npm ci --engine-strict` rejects a package
+# that needs a newer Node.js than Jackdaw does.
 version: 2
 
 updates:
@@ -18,9 +18,6 @@ updates:
         applies-to: security-updates
         patterns: ['*']
     ignore:
-      # Dependabot cannot filter by `engines`, and packages drop Node.js 20 in major versions. Update those by hand.
-      - dependency-name: '*'
-        update-types: ['version-update:semver-major']
       # The workspaces.
       - dependency-name: '@jackdaw/*'
 

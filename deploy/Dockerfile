@@ -4,7 +4,7 @@
 # The image supports a read-only root file system (docker run --read-only), because a broker writes only to its volume.
 
 # The Node.js major version for all stages. .ci/docker-engine.sh reads it from this line.
-ARG NODE_MAJOR=24
+ARG NODE_MAJOR=26
 
 # Copy only the package manifests, so that the following layers are rebuilt only when a dependency changes.
 FROM node:${NODE_MAJOR}-bookworm-slim AS manifests
@@ -51,9 +51,9 @@ LABEL org.opencontainers.image.title="Jackdaw" \
   org.opencontainers.image.licenses="Apache-2.0" \
   org.opencontainers.image.version="$VERSION" \
   org.opencontainers.image.revision="$REVISION"
-# Health checks for Kafka often use nc, curl, ps or netstat.
+# Node.js needs libatomic. Health checks for Kafka often use nc, curl, ps or netstat.
 RUN apt-get update -qq \
-  && apt-get install -y -qq --no-install-recommends netcat-openbsd curl procps net-tools >/dev/null \
+  && apt-get install -y -qq --no-install-recommends libatomic1 netcat-openbsd curl procps net-tools >/dev/null \
   && rm -rf /var/lib/apt/lists/*
 # A single glibc malloc arena saves 6 MB per broker and is no slower. With JACKDAW_IMAGE, this JACKDAW_LOG_DIRS is only a default
 # (packages/broker/src/runtime/config/image-settings.ts).

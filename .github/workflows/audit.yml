@@ -25,6 +25,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: '24'
+          node-version: '26'
       # Development dependencies count too, because the console's libraries are bundled from them.
       - run: npm audit --package-lock-only --audit-level=moderate

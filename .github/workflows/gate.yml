@@ -15,15 +15,9 @@ concurrency:
 
 jobs:
   gate:
-    strategy:
-      fail-fast: false
-      matrix:
-        # The oldest supported release, and the one in the container image.
-        node: ['20.19', '24']
     uses: ./.github/workflows/suite.yml
     with:
       suite: gate
-      node: ${{ matrix.node }}
 
   changed:
     if: github.event_name == 'pull_request'

@@ -19,6 +19,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: '24'
+          node-version: '26'
       - run: npm ci
       - run: npm test

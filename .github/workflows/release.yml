@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: '24'
+          node-version: '26'
           package-manager-cache: false
       - run: scripts/release.sh --tag "$GITHUB_REF_NAME" "$RUNNER_TEMP/release"
       - uses: actions/upload-artifact@v6

@@ -7,9 +7,6 @@ on:
       suite:
         type: string
         required: true
-      node:
-        type: string
-        default: '24'
       seed:
         type: string
         default: '1'
@@ -19,7 +16,7 @@ permissions:
 
 jobs:
   run:
-    name: ${{ inputs.suite }}, Node.js ${{ inputs.node }}
+    name: ${{ inputs.suite }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ startsWith(inputs.suite, 'weekly_') && 350 || 150 }}
     steps:
@@ -30,12 +27,31 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ inputs.node }}
+          node-version: '26'
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.15'
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.27'
+          cache: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: '25'
       - name: Install micromamba, with which steps get tools from conda-forge
         run: |
           "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/micromamba" \
             --override-channels --channel conda-forge micromamba
           sudo ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" /usr/local/bin/micromamba
+      - name: Install GCC, Rust and Maven
+        run: |
+          micromamba create --yes --quiet --prefix "$RUNNER_TEMP/gcc" --override-channels --channel conda-forge gcc=16 gxx=16
+          rustup toolchain install 1.100 --profile minimal
+          curl -fsSL https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/3.10.3/apache-maven-3.10.3-bin.tar.gz |
+            tar -xz -C "$RUNNER_TEMP"
+          printf '%s\n' "$RUNNER_TEMP"/{gcc,apache-maven-3.10.3}/bin "$(dirname "$(rustup which --toolchain 1.100 cargo)")" \
+            >> "$GITHUB_PATH"
       # Steps install packages, and fault injection needs network namespaces and mounts.
       - name: Run the suite as root
         env:
@@ -45,7 +61,8 @@ jobs:
           STRICT: ${{ github.ref_type == 'tag' && '--strict' || '' }}
         run: |
           sudo git config --system --add safe.directory '*'
-          sudo --set-home env "PATH=$PATH" "TEST_SEED=$TEST_SEED" .ci/run ${STRICT:+"$STRICT"} --suite "$SUITE"
+          sudo --set-home env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "TEST_SEED=$TEST_SEED" \
+            .ci/run ${STRICT:+"$STRICT"} --suite "$SUITE"
       # An artifact's file names cannot contain the colons of the step names.
       - name: Pack the logs, which name the commit and the seeds that replay a failure
         if: failure() || cancelled()
@@ -53,5 +70,5 @@ jobs:
       - uses: actions/upload-artifact@v6
         if: failure() || cancelled()
         with:
-          name: logs-${{ inputs.suite }}-${{ inputs.node }}
+          name: logs-${{ inputs.suite }}
           path: ${{ runner.temp }}/logs.tar.gz

@@ -13,6 +13,8 @@ version=${VERSION:-$(node -p "require('./package.json').version")}
 architecture=$(dpkg --print-architecture)
 
 node=$(node -p process.execPath)
+# Fails if this Node.js is too old for Jackdaw.
+"$node" packages/cli/bin/jackdaw.js --version >/dev/null
 # The archives of nodejs.org have the license above bin, and distributions put it with their documentation.
 prefix=$(dirname "$(dirname "$node")")
 for node_license in "$prefix"/{LICENSE,share/doc/nodejs/LICENSE,share/doc/nodejs/copyright} ''; do
@@ -58,7 +60,7 @@ Maintainer: The Jackdaw authors <jackdaw@localhost>
 Section: net
 Priority: optional
 Installed-Size: $(du -sk "$root" | cut -f1)
-Depends: libc6 (>= 2.28), libstdc++6, passwd
+Depends: libatomic1, libc6 (>= 2.28), libstdc++6, passwd
 Description: Kafka-protocol broker cluster
  A durable, replicated event log that Kafka's clients use unchanged, with a built-in
  metadata quorum and a web console. No Java is needed.

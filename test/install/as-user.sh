@@ -3,7 +3,6 @@
 # The copy has the installed dependencies but no build output, so the command must build what it needs, as `npm test` does.
 #
 #   as-user.sh COMMAND...
-#   with-node.sh 24 bash test/install/as-user.sh npm test
 #
 # Root runs the command as `nobody`. Exits with the command's code, or with 77 and a line that says "SKIPPED:" and why.
 set -euo pipefail

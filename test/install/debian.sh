@@ -4,13 +4,15 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-skip() { echo "SKIPPED: $1" && exit 77; }
+# shellcheck source=test/install/node-versions.sh
+source test/install/node-versions.sh
+trap 'rm -rf "$work"' EXIT
+
 [[ $(id -u) == 0 ]] || skip 'creating a Debian chroot requires root'
 command -v dpkg-deb >/dev/null || skip 'dpkg-deb is not installed'
 command -v debootstrap >/dev/null || { apt-get update -qq && apt-get install -y -qq debootstrap; } >/dev/null 2>&1 ||
   skip 'cannot install debootstrap'
 
-work=$(mktemp -d)
 broker=
 finish() {
   # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
@@ -22,12 +24,14 @@ finish() {
 }
 trap finish EXIT
 
+# The package needs the license of Node.js, which not every installation has.
+with_node "$(node -p process.versions.node)"
 DPKG_DEB_COMPRESSOR_LEVEL=0 VERSION=1.0.0 deploy/debian/build.sh "$work"
 # Repackage with a higher version, so that dpkg performs an upgrade.
 dpkg-deb -R "$work"/jackdaw_1.0.0_*.deb "$work/next"
 sed -i 's/^Version: .*/Version: 1.1.0/' "$work/next/DEBIAN/control"
 dpkg-deb --build --root-owner-group -Znone "$work/next" "$work/jackdaw_1.1.0_$(dpkg --print-architecture).deb" >/dev/null
-debootstrap --variant=minbase bookworm "$work/debian" >"$work/debootstrap.log" 2>&1 ||
+debootstrap --variant=minbase --include=libatomic1 bookworm "$work/debian" >"$work/debootstrap.log" 2>&1 ||
   skip "debootstrap failed: $(tail -n 1 "$work/debootstrap.log")"
 mount -t proc proc "$work/debian/proc"
 mkdir "$work/debian/packages"

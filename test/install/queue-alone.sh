@@ -2,8 +2,6 @@
 # Installs @jackdaw/queue from its tarball into a project without the broker, and checks its size. Then it compiles a service with
 # strict TypeScript, as an ES module and as CommonJS, and runs both against a broker from the checkout.
 #
-#   queue-alone.sh [NODE_MAJOR…]      default: 20 22 24
-#
 # Exit codes: 0 all passed, 1 something failed, 77 skipped, with a line that says "SKIPPED:" and why.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -21,7 +19,7 @@ kib=$(du -sk node_modules | cut -f1)
 ((kib * 1024 <= 3000000)) || { echo "the library takes $kib KiB with its dependencies, and the limit is 3 MB" && exit 1; }
 echo "ok    the library takes $kib KiB with its dependencies"
 
-npm install --silent --no-audit --no-fund --ignore-scripts @types/node@20 ts5@npm:typescript@5.9 ts7@npm:typescript@7
+npm install --silent --no-audit --no-fund --ignore-scripts @types/node@26 ts5@npm:typescript@5.9 ts7@npm:typescript@7
 for extension in ts mts cts; do cp "$root/test/install/queue-service.ts" "service.$extension"; done
 # compile TYPESCRIPT MODULE RESOLUTION ARGUMENT…
 compile() {
@@ -35,10 +33,7 @@ for typescript in ts5 ts7; do
 done
 echo 'ok    the service compiles with TypeScript 5 and 7'
 
-for major in ${*:-20 22 24}; do
-  (
-    with_node "$major"
-    node - "$root" <<'JS'
+node - "$root" <<'JS'
 const { startCluster } = require('node:module').createRequire(`${process.argv[2]}/`)('jackdaw/testing');
 const run = require('node:util').promisify(require('node:child_process').execFile);
 startCluster().then(async (cluster) => {
@@ -49,6 +44,4 @@ startCluster().then(async (cluster) => {
   await cluster.stop();
 });
 JS
-    echo "ok    Node $(node -p process.versions.node): the service adds and runs jobs as an ES module and as CommonJS"
-  )
-done
+echo "ok    the service adds and runs jobs as an ES module and as CommonJS"

@@ -2,8 +2,6 @@
 # Installs Jackdaw from its tarball, runs the example from docs/build/queues.md, runs the queue test from docs/build/testing.md
 # under Jest and Vitest, and compiles a program against the library's types.
 #
-#   queue.sh [NODE_MAJOR…]      default: 20 22 24
-#
 # Exit codes: 0 all passed, 1 something failed, 77 skipped, with a line that says "SKIPPED:" and why.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -17,16 +15,11 @@ mkdir "$work/project"
 cd "$work/project"
 echo '{ "private": true }' > package.json
 npm install --silent --no-audit --no-fund --ignore-scripts "$work/$name" \
-  @types/node@20 ts5@npm:typescript@5.9 ts7@npm:typescript@7 jest@30.5.2 vitest@4.1.12
+  @types/node@26 ts5@npm:typescript@5.9 ts7@npm:typescript@7 jest@30.5.2 vitest@5.1.2
 cp "$root/test/install/queue-example.mjs" .
 
-for major in ${*:-20 22 24}; do
-  (
-    with_node "$major"
-    node queue-example.mjs "$root/docs/build/queues.md"
-    echo "ok    Node $(node -p process.versions.node): the examples run, SIGTERM stops the worker, and import and require work"
-  )
-done
+node queue-example.mjs "$root/docs/build/queues.md"
+echo "ok    the examples run, SIGTERM stops the worker, and import and require work"
 
 node "$root/test/install/examples.mjs" "$work/examples"
 cp "$work/examples/job queues/mail.test.js" .

@@ -1,8 +1,6 @@
 #!/usr/bin/env bash
-# Installs Jackdaw from its tarball and from a git URL, then starts three brokers and round-trips a record. Repeats this for each
-# supported Node.js version.
-#
-#   run.sh [NODE_MAJOR…]      default: 20 22 24
+# Installs Jackdaw from its tarball and from a git URL, then starts three brokers and round-trips a record. Also checks the error
+# on a Node.js that is too old.
 #
 # Exit codes: 0 all passed, 1 something failed, 77 skipped, with a line that says "SKIPPED:" and why.
 set -euo pipefail
@@ -19,7 +17,7 @@ use() {
   expect_round_trip
   use_lazy_parts "$port"
   stop_brokers
-  echo "ok    $1, Node $(node -p process.versions.node): three brokers serve records, and all lazy modules load"
+  echo "ok    $1: three brokers serve records, and all lazy modules load"
 }
 
 # use_lazy_parts PORT: exercises the lazily loaded modules, whose absence would go unnoticed at startup.
@@ -43,16 +41,25 @@ expect_declarations() {
   done
 }
 
-# Where Node.js can replace its process, a broker's heap must be able to take about half of the memory.
+# A broker's heap must be able to take about half of the memory.
 expect_heap_to_fit_memory() {
   node -e '
     require(process.argv[1]).fitHeapLimit();
     const memory = Math.min(require("node:os").totalmem(), process.constrainedMemory() || Infinity);
     const heap = require("node:v8").getHeapStatistics().heap_size_limit;
-    require("node:assert").ok(process.execve === undefined || heap >= 0.4 * memory, `a heap of ${heap} with ${memory} bytes`);
+    require("node:assert").ok(heap >= 0.4 * memory, `a heap of ${heap} with ${memory} bytes`);
     console.log(`ok    Node ${process.versions.node} has a heap of ${heap / 2 ** 20} MiB`);
   ' "$(dirname "$(realpath "$jackdaw")")/heap-limit.js"
 }
+
+# expect_old_node_rejected MAJOR: the launcher must explain the problem before it loads code that this version cannot run.
+expect_old_node_rejected() (
+  with_node "$1"
+  if "$jackdaw" --version 2> "$work/old-node.log"; then return 1; fi
+  grep "^error: OLD_NODE: jackdaw needs Node.js 26.* or newer, and this is $1\." "$work/old-node.log" > /dev/null ||
+    { cat "$work/old-node.log" && return 1; }
+  echo "ok    Node.js $1 is rejected with a clear error"
+)
 
 # A broker and `doctor` must both report a missing dependency.
 expect_missing_dependency_reported() {
@@ -75,19 +82,13 @@ name=$(npm pack --silent --ignore-scripts --pack-destination "$work" 2> "$work/p
 package=$work/$name
 echo "ok    packed a tarball of $(du -k "$package" | cut -f1) KiB"
 
-for major in "${@:-20 22 24}"; do
-  for one in $major; do
-    (
-      with_node "$one"
-      mkdir "$work/from-file-$one"
-      npm install --silent --no-audit --no-fund --global --prefix "$work/from-file-$one" "$package"
-      jackdaw=$work/from-file-$one/bin/jackdaw
-      use 'npm install -g PACKAGE-FILE'
-      expect_declarations "$work/from-file-$one/lib/node_modules/jackdaw"
-      expect_heap_to_fit_memory
-    )
-  done
-done
+mkdir "$work/from-file"
+npm install --silent --no-audit --no-fund --global --prefix "$work/from-file" "$package"
+jackdaw=$work/from-file/bin/jackdaw
+use 'npm install -g PACKAGE-FILE'
+expect_declarations "$work/from-file/lib/node_modules/jackdaw"
+expect_heap_to_fit_memory
+for major in 20 24; do expect_old_node_rejected $major; done
 
 # Install the committed tree. npm cannot clone from a shallow repository.
 git clone --quiet "file://$root" "$work/repository" 2> "$work/clone.log" ||

@@ -2,8 +2,6 @@
 # Installs @jackdaw/testing from its tarball, runs the examples from docs/build/testing.md, and compiles a program against its
 # types.
 #
-#   testing.sh [NODE_MAJOR…]      default: 20 22 24
-#
 # Exit codes: 0 all passed, 1 something failed, 77 skipped, with a line that says "SKIPPED:" and why.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -30,20 +28,14 @@ package=$work/$name
 echo "ok    packed a tarball of $(du -k "$package" | cut -f1) KiB"
 node "$root/test/install/examples.mjs" "$work"
 
-for major in ${*:-20 22 24}; do
-  (
-    with_node "$major"
-    project "node-$major-project" "$package" kafkajs@2.2.4
-    cp "$work/node-test/"* "$work/authentication/"* "$work/delays and schedules/"* .
-    quietly node --test
-  grep -q 'pass 3$' "$work/output"
-    node -e "require('@jackdaw/testing').startCluster().then((cluster) => cluster.stop())"
-    echo "ok    Node $(node -p process.versions.node): the node:test examples pass, and both import and require work"
-  )
-done
+project node-test-project "$package" kafkajs@2.2.4
+cp "$work/node-test/"* "$work/authentication/"* "$work/delays and schedules/"* .
+quietly node --test
+grep -q 'pass 3$' "$work/output"
+node -e "require('@jackdaw/testing').startCluster().then((cluster) => cluster.stop())"
+echo "ok    the node:test examples pass, and both import and require work"
 
-# The newest Vitest does not run on Node 20.
-project vitest "$package" kafkajs@2.2.4 "vitest@$([ "$own_major" -lt 22 ] && echo 4.1.12 || echo 5.1.2)"
+project vitest "$package" kafkajs@2.2.4 vitest@5.1.2
 quietly npx vitest run
 echo 'ok    the Vitest example passes'
 
@@ -52,7 +44,7 @@ quietly npx jest --detectOpenHandles
 if grep -A 20 -E 'open handle|did not exit' "$work/output"; then exit 1; fi
 echo 'ok    the Jest example passes with no open handles'
 
-project types "$package" @types/node@20 ts5@npm:typescript@5.9 ts7@npm:typescript@7
+project types "$package" @types/node@26 ts5@npm:typescript@5.9 ts7@npm:typescript@7
 for extension in ts mts cts; do cp "$root/test/install/types.ts" "types.$extension"; done
 # compiles TYPESCRIPT MODULE RESOLUTION FILE…
 compiles() {

@@ -2,13 +2,11 @@
 # Tests Windows support under Wine: installs the package for Node.js for Windows and runs the steps in steps.ts on a development
 # cluster. Then it follows a tutorial with the batch files (tutorial.sh).
 #
-#   wine.sh [NODE_MAJOR]      default: 22, because Node.js 24 does not start under Wine 8
-#
 # Exit codes: 0 passed, 1 failed, 77 skipped (a line with "SKIPPED:" says why). As root, the script installs Wine with apt.
 # node.exe comes from the npm registry. Run `npm run build` first.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
-major=${1:-22}
+major=$(node -p 'process.versions.node.split(".")[0]')
 work=$(mktemp -d)
 
 skip() {
