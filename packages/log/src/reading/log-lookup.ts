@@ -150,7 +150,8 @@ async function findBatchReaching(
 /** Returns the first record with the log's largest timestamp, or null if no record has a timestamp. */
 export async function findMaxTimestamp(log: SearchedLog, maxDecompressedBytes: number): Promise<TimestampOffset | null> {
   let best: Segment | null = null;
-  for (const segment of log.segments.all) {
+  // Segments before the log start stay in the list until they are deleted.
+  for (const segment of log.segments.all.slice(log.segments.indexFor(log.segments.startOffset))) {
     if (hasLiveDamage(log, segment)) throw new CorruptBatchError(segment.path('.log'), segment.damagedFrom ?? segment.baseOffset);
     if (segment.maxTimestamp.timestamp > (best?.maxTimestamp.timestamp ?? -1)) best = segment;
   }

@@ -375,6 +375,13 @@ test('timestamp lookups work across segments and respect the offset limit', asyn
   assert.deepEqual(await log.maxTimestampOffset(), { offset: 58, timestamp: 1290, leaderEpoch: 7 });
 });
 
+test('the largest timestamp is not taken from a segment that is waiting to be deleted', async () => {
+  const { log } = await openTestLog(new MemoryFs(), { settings: { segmentBytes: 1000 } });
+  for (const timestamp of [9000, 1000, 2000]) append(log, batchOf(['x'.repeat(700)], { timestamp }), 7);
+  log.advanceLogStartOffset(1, 3);
+  assert.deepEqual(await log.maxTimestampOffset(), { offset: 2, timestamp: 2000, leaderEpoch: 7 });
+});
+
 test('sealed segments are closed when too many are open', async () => {
   const { OpenSegments } = await import('../../src/segment/open-segments.ts');
   const openSegments = new OpenSegments({ maxOpenSegments: 3, maxIndexBytes: 1 << 20 });
