@@ -30,7 +30,10 @@ jobs:
           node-version: '26'
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.15'
+          # The last is the default, as in .python-version.
+          python-version: |
+            3.15
+            3.14
       - uses: actions/setup-go@v6
         with:
           go-version: '1.27'

@@ -10,14 +10,14 @@
 #include <unistd.h>
 
 // An idle volume saves up this many seconds of its rate.
-static const double burst_s = 0.02;
+static constexpr double burst_s = 0.02;
 
 static pthread_mutex_t bucket = PTHREAD_MUTEX_INITIALIZER;
 static double latency_s, rate, tokens, refilled_s;
 static int tally;
 static int (*real_fsync)(int), (*real_fdatasync)(int);
 
-__attribute__((constructor)) static void configure(void) {
+[[gnu::constructor]] static void configure() {
   latency_s = atof(getenv("VOLUME_SYNC_US")) / 1e6;
   rate = atof(getenv("VOLUME_SYNCS_PER_S"));
   tally = open(getenv("VOLUME_TALLY"), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
@@ -25,7 +25,7 @@ __attribute__((constructor)) static void configure(void) {
   real_fdatasync = dlsym(RTLD_NEXT, "fdatasync");
 }
 
-static void throttle(void) {
+static void throttle() {
   if (write(tally, "", 1) != 1) abort();
   pthread_mutex_lock(&bucket);
   struct timespec now;

@@ -31,7 +31,7 @@ interface BullMq {
   ) => { close(): Promise<void> };
 }
 
-const dependencies = { bullmq: '6.9.0', ioredis: '6.2.0' };
+const dependencies = { bullmq: '6.9.14', ioredis: '6.2.0' };
 const installDirectory = fileURLToPath(new URL(`../../../tmp/bench/bullmq-${dependencies.bullmq}`, import.meta.url));
 const name = 'jobs';
 

@@ -63,7 +63,7 @@ export const libraries: readonly Library[] = [
   },
   {
     name: 'franz-go',
-    install: () => installFranzPauses('1.22.4'),
+    install: () => installFranzPauses('1.22.6'),
     tuning: ['RequestTimeoutOverhead=2s', 'ProduceRequestTimeout=3s', 'FetchMaxWait=1s', 'DialTimeout=2s', 'MetadataMinAge=1s'],
   },
   { name: 'jackdaw', install: () => ({ file: process.execPath, args: [nodeDriver, 'jackdaw'] }), tuning: [] },

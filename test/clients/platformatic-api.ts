@@ -1,6 +1,6 @@
 /**
- * Declares the part of @platformatic/kafka that the tests use, with text for keys, values and headers. The package requires a
- * newer Node.js than Jackdaw does, so it is installed only when a test runs, and its own declarations are not available.
+ * Declares the part of @platformatic/kafka that the tests use, with text for keys, values and headers. The package is
+ * installed only when a test runs, so its own declarations are not available.
  */
 
 export interface Platformatic {

@@ -30,7 +30,7 @@ const expectedRows = new Map([
   ['java-consumer', `apache-kafka-java ${kafkaVersion} \\d+ ${latency} – – reporting`],
   ['rdkafka-producer', `confluent-kafka-python 2.16.2\\S* \\d+ ${latency} – – reporting`],
   ['rdkafka-consumer', `confluent-kafka-python 2.16.2\\S* \\d+ ${latency} – – reporting`],
-  ['franz-producer', `kgo v?1.22.4 \\d+ ${latency} – – reporting`],
+  ['franz-producer', `kgo v?1.22.6 \\d+ ${latency} – – reporting`],
   ['old-producer', `confluent-kafka-python 2.5.0\\S* \\d+ – – – excluded`],
 ]);
 const [screenshots] = process.argv.slice(2);
@@ -53,7 +53,7 @@ async function run(): Promise<void> {
     [await javaDriver({ name: `kafka-clients-${kafkaVersion}`, artifacts, driver: 'Telemetry' })],
     [await installConfluentTelemetry('2.16.2'), 'rdkafka'],
     [await installConfluentTelemetry('2.5.0'), 'old'],
-    [await installFranzTelemetry('1.22.4')],
+    [await installFranzTelemetry('1.22.6')],
   ];
   const config = { 'admin.port': 0, 'broker.session.timeout.ms': 20_000, 'controller.quorum.election.timeout.ms': 2_000 };
   const cluster = await startCluster({ brokers: 3, config, topics: { [topic]: { partitions: 3, replicationFactor: 3 } } });

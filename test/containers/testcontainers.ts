@@ -11,8 +11,9 @@ import { fileURLToPath } from 'node:url';
 import { cached, driverSources } from '../clients/matrix/cache.ts';
 import { installGoContainers } from '../clients/matrix/clients/go.ts';
 import { mavenLibraries } from '../clients/matrix/clients/java.ts';
+import { findPython } from '../clients/matrix/clients/python.ts';
 import { install, runProgram } from '../clients/matrix/run-program.ts';
-import { docker, withContainer, type ImageCheck } from './docker.ts';
+import type { ImageCheck } from './docker.ts';
 
 interface Driver {
   readonly file: string;
@@ -34,17 +35,17 @@ const libraryEnv = {
 export const testcontainersChecks: readonly ImageCheck[] = [
   check('Java 1.21.4', 4, () => java('kafka', '1.21.4')),
   check('Java 2.0.5', 4, () => java('testcontainers-kafka', '2.0.5')),
-  check('Node.js 11.14.0', 1, (image) => node('11.14.0', image)),
-  check('Node.js 12.2.0', 1, (image) => node('12.2.0', image)),
-  check('Python 4.15.0', 2, () => python('4.15.0')),
-  check('Go 0.40.0', 2, () => installGoContainers('0.40.0')),
+  check('Node.js 11.14.0', 1, () => node('11.14.0')),
+  check('Node.js 12.2.0', 1, () => node('12.2.0')),
+  check('Python 4.16.0', 2, () => python('4.16.0')),
+  check('Go 0.45.0', 2, () => installGoContainers('0.45.0')),
 ];
 
-function check(library: string, variants: number, installDriver: (image: string) => Promise<Driver>): ImageCheck {
+function check(library: string, variants: number, installDriver: () => Promise<Driver>): ImageCheck {
   return {
     name: `Testcontainers for ${library}`,
     run: async (image) => {
-      const { file, args, cwd, env } = await installDriver(image);
+      const { file, args, cwd, env } = await installDriver();
       const options = { cwd, env: { ...env, ...libraryEnv }, silenceMs: 300_000 };
       const { code, output, errors } = await runProgram(file, [...args, image, ...roundTrip], options);
       assert.equal(code, 0, output + errors);
@@ -60,28 +61,18 @@ async function java(artifact: string, version: string): Promise<Driver> {
   return { file: 'java', args: ['-cp', join(libraries, '*'), join(driverSources, 'java/Containers.java')] };
 }
 
-/** The library's newer versions need a newer Node.js than Jackdaw does, so the driver runs on the image's. */
-async function node(version: string, image: string): Promise<Driver> {
+async function node(version: string): Promise<Driver> {
   const cwd = await cached(`node/testcontainers-${version}`, async (directory) => {
     writeFileSync(join(directory, 'package.json'), '{}');
     await install('Testcontainers', ['npm', 'install', '--ignore-scripts', `@testcontainers/kafka@${version}`], directory);
-    await withContainer([image, 'true'], async (id) => void (await docker('cp', `${id}:/usr/local/bin/node`, directory)));
   });
-  return { file: join(cwd, 'node'), args: [fileURLToPath(new URL('./node-driver.js', import.meta.url))], cwd };
+  return { file: process.execPath, args: [fileURLToPath(new URL('./node-driver.js', import.meta.url))], cwd };
 }
 
 async function python(version: string): Promise<Driver> {
-  const packages = await cached(`python/testcontainers-${version}`, (directory) =>
-    install('Testcontainers', [
-      'python3',
-      '-m',
-      'pip',
-      'install',
-      '--quiet',
-      '--target',
-      directory,
-      `testcontainers==${version}`,
-    ]),
+  const { python: file, series } = await findPython();
+  const packages = await cached(`python/testcontainers-${version}-on-${series}`, (directory) =>
+    install('Testcontainers', [file, '-m', 'pip', 'install', '--quiet', '--target', directory, `testcontainers==${version}`]),
   );
-  return { file: 'python3', args: [join(driverSources, 'containers.py')], env: { PYTHONPATH: packages } };
+  return { file, args: [join(driverSources, 'containers.py')], env: { PYTHONPATH: packages } };
 }

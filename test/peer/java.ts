@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { MissingProgramError } from './missing-program.ts';
 
 export const kafkaVersion = '4.4.0';
+const javaRelease = 25;
 
 /** The JVM flags that Kafka's bin/kafka-run-class.sh sets. */
 export const performanceFlags = [
@@ -51,13 +52,15 @@ export function hasKafka(): boolean {
   return spawnSync('java', ['-version']).status === 0 && existsSync(jar);
 }
 
+/** Returns the version of the Java in PATH. Throws if it is missing or too old. */
 export function javaVersion(): string {
   const { status, stderr } = spawnSync('java', ['-version'], { encoding: 'utf8' });
-  if (status !== 0) {
-    const hint = 'install a Java runtime, 17 or newer (for example the package openjdk-17-jre-headless), and have it in PATH';
+  const hint = `install JDK ${javaRelease} or newer, and have it in PATH`;
+  if (status !== 0)
     throw new MissingProgramError("there is no Java here, and Kafka's own tools are the client of this row", hint);
-  }
-  return /version "([^"]+)"/.exec(stderr)?.[1] ?? 'unknown';
+  const version = /version "([^"]+)"/.exec(stderr)?.[1] ?? 'unknown';
+  if (Number.parseInt(version, 10) < javaRelease) throw new MissingProgramError(`Java ${version} is too old`, hint);
+  return version;
 }
 
 /** Returns the class path of Kafka's jars. */

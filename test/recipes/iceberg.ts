@@ -18,7 +18,7 @@ const clicksPerRound = 500;
 export async function followIceberg(section: Section, workspace: Workspace): Promise<string> {
   const files = { 'iceberg.xml': section.block('xml') };
   const plugins = await installPlugin([section.command('mvn')], files);
-  const pythonPath = await installPython(['pyiceberg==0.12.0', 'pyarrow==26.0.1']);
+  const python = await installPython(['pyiceberg==0.12.0', 'pyarrow==27.0.0']);
   const worker = await startWorker(workspace, plugins, connectVersion);
   workspace.substitute('/srv/warehouse', join(workspace.directory, 'warehouse'));
   workspace.save('iceberg.json', section.block('json'));
@@ -33,7 +33,7 @@ export async function followIceberg(section: Section, workspace: Workspace): Pro
       `${clicks.length} rows in the table`,
       async () => {
         await worker.expectNoFailure('clicks');
-        const printed = await workspace.run(`PYTHONPATH='${pythonPath}' python3 -W ignore read.py`);
+        const printed = await workspace.run(`${python} -W ignore read.py`);
         const rows = JSON.parse(printed.replaceAll("'", '"')) as Click[];
         assert.deepEqual(
           rows.toSorted((a, b) => a.id - b.id),

@@ -7,7 +7,7 @@ import type { Section } from './section.ts';
 import { until, type Workspace } from './workspace.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const pgVersion = '8.16.3';
+const pgVersion = '8.23.1';
 const moreOrders = 2_000;
 
 /** Makes the relay's COMMIT fail, which it sends after the brokers have stored the jobs. */

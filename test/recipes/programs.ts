@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached } from '../clients/matrix/cache.ts';
+import { findPython } from '../clients/matrix/clients/python.ts';
 import { install } from '../clients/matrix/run-program.ts';
 
 /** Unpacks the system's Debian packages into a directory, and returns it. The versions are those of the distribution. */
@@ -18,11 +19,13 @@ export function unpackDebian(packages: readonly [string, ...string[]]): Promise<
   });
 }
 
-/** Installs Python packages into a directory for PYTHONPATH, and returns it. */
-export function installPython(packages: readonly [string, ...string[]]): Promise<string> {
-  return cached(`python/${cacheKey(packages)}`, (directory) =>
-    install(packages[0], ['python3', '-m', 'pip', 'install', '--quiet', '--target', directory, ...packages]),
+/** Installs Python packages, and returns the shell words that run Python with them. pyiceberg has no wheels for Python 3.15. */
+export async function installPython(packages: readonly [string, ...string[]]): Promise<string> {
+  const { python, series } = await findPython(['3.14']);
+  const installed = await cached(`python/${cacheKey([series, ...packages])}`, (directory) =>
+    install(packages[0], [python, '-m', 'pip', 'install', '--quiet', '--target', directory, ...packages]),
   );
+  return `PYTHONPATH='${installed}' '${python}'`;
 }
 
 /** Runs the page's commands that fill the directory `plugins`, and returns that directory. They run again when they change. */

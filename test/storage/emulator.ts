@@ -22,7 +22,7 @@ export type EmulatorName = (typeof emulatorNames)[number];
 /** Makes Azurite serve HTTPS and accept access tokens. */
 export type EmulatorTls = Readonly<Record<'caFile' | 'certificateFile' | 'keyFile', string>>;
 
-const versions = { azurite: '3.37.0', 'fake-gcs-server': 'v1.56.1' };
+const versions = { azurite: '3.38.0', 'fake-gcs-server': 'v1.56.1' };
 const [account, key, bucket] = ['testaccount', Buffer.from('a key for tests').toString('base64'), 'jackdaw-test'];
 
 export class Emulator {

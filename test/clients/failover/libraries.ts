@@ -27,7 +27,7 @@ export interface Library {
   readonly recordsPerSend?: number;
 }
 
-const nestVersion = '12.6.3';
+const nestVersion = '12.9.0';
 const withNode = withDriver(fileURLToPath(new URL('../matrix/drivers/application.js', import.meta.url)));
 const withPython = withDriver('application.py');
 

@@ -85,7 +85,9 @@ async function main(): Promise<void> {
   }
   if (!options.keep) cluster.removeFiles();
   const machine = `${cpus().length} cores (${cpus()[0]?.model.trim()}) with ${Math.round(totalmem() / 2 ** 30)} GiB`;
-  const run = { system: options.name ?? systemName(), machine, tallies: talliesOf(observations) };
+  const tallies = talliesOf(observations);
+  const titles = Object.fromEntries(libraries.filter(({ name }) => name in tallies).map(({ name, title }) => [name, title]));
+  const run = { system: options.name ?? systemName(), machine, titles, tallies };
   console.log(tableOf([run]));
   if (!options.save) return;
   saveRun(resultsFile, run);

@@ -63,7 +63,8 @@ export function tableOf(runs: readonly Run[]): string {
     const totals = columns.map(([, events]) =>
       sumOf(measured.flatMap((byEvent) => events.flatMap((event) => byEvent[event] ?? []))),
     );
-    return [[library.title, ...totals.map((total) => cellOf(total, library)), String(sumOf(totals).repeated)]];
+    const title = [...new Set(runs.flatMap(({ titles }) => titles[library.name] ?? []))].join(' and ');
+    return [[title, ...totals.map((total) => cellOf(total, library)), String(sumOf(totals).repeated)]];
   });
   const header = ['library', ...columns.map(([title]) => title), 'records repeated in all'];
   const lineOf = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;

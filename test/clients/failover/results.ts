@@ -20,6 +20,8 @@ export interface Run {
   /** The name of the broker and its version, such as `Kafka 4.4.0`. */
   readonly system: string;
   readonly machine: string;
+  /** Each library's title, with the version that was measured. */
+  readonly titles: Readonly<Record<string, string>>;
   /** By library, and then by event. */
   readonly tallies: Readonly<Record<string, Readonly<Record<string, Tally>>>>;
 }

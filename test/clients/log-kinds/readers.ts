@@ -36,7 +36,7 @@ async function installRustReader(client: Client, version: string): Promise<Comma
   const directory = await cached(`rust/reader-${version}-${fingerprint('rust/reader.rs')}`, (output) => {
     const libraries = ['-L', `dependency=${dependencies}`, '--extern', `rdkafka=${join(dependencies, crate)}`];
     const source = join(driverSources, 'rust/reader.rs');
-    return build(`the reader for rdkafka ${version}`, ['rustc', '--edition=2021', ...libraries, source, '--out-dir', output]);
+    return build(`the reader for rdkafka ${version}`, ['rustc', '--edition=2024', ...libraries, source, '--out-dir', output]);
   });
   return { ...command, file: join(directory, 'reader') };
 }

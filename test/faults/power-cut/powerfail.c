@@ -42,16 +42,16 @@ struct entry {
   uint64_t data_length;
 };
 
-#define MAGIC 0x4a504631u
-#define MAX_FDS 65536
-#define MAX_PATH 4096
-#define MAX_PREIMAGE (256u << 20)
+static constexpr uint32_t MAGIC = 0x4a504631u;
+static constexpr int MAX_FDS = 65536;
+static constexpr size_t MAX_PATH = 4096;
+static constexpr uint64_t MAX_PREIMAGE = 256u << 20;
 
 static char root[MAX_PATH];
 static size_t root_length;
 static char stash[MAX_PATH];
 static int journal = -1;
-static int ignores_sync;
+static bool ignores_sync;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static uint64_t syncs;
 static uint64_t stashed;
@@ -59,15 +59,15 @@ static uint64_t stashed;
 static unsigned char watched[MAX_FDS];
 
 #define REAL(name) \
-  static __typeof__(&name) real; \
-  if (real == NULL) real = (__typeof__(&name))dlsym(RTLD_NEXT, #name)
+  static typeof(&name) real; \
+  if (real == nullptr) real = (typeof(&name))dlsym(RTLD_NEXT, #name)
 
-__attribute__((constructor)) static void start(void) {
+[[gnu::constructor]] static void start() {
   const char *from = getenv("POWERFAIL_ROOT"), *to = getenv("POWERFAIL_JOURNAL"), *keep = getenv("POWERFAIL_STASH");
-  if (from == NULL || to == NULL || keep == NULL) return;
+  if (from == nullptr || to == nullptr || keep == nullptr) return;
   snprintf(root, sizeof root, "%s", from);
   snprintf(stash, sizeof stash, "%s", keep);
-  ignores_sync = getenv("POWERFAIL_IGNORE_SYNC") != NULL;
+  ignores_sync = getenv("POWERFAIL_IGNORE_SYNC") != nullptr;
   journal = (int)syscall(SYS_openat, AT_FDCWD, to, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   if (journal < 0) {
     fprintf(stderr, "powerfail: cannot open the journal %s\n", to);
@@ -77,9 +77,9 @@ __attribute__((constructor)) static void start(void) {
   root_length = strlen(root);
 }
 
-static int is_watched(int fd) { return journal >= 0 && fd >= 0 && fd < MAX_FDS && watched[fd]; }
+static bool is_watched(int fd) { return journal >= 0 && fd >= 0 && fd < MAX_FDS && watched[fd]; }
 
-static int is_below(const char *path) {
+static bool is_below(const char *path) {
   return journal >= 0 && strncmp(path, root, root_length) == 0 && (path[root_length] == '/' || path[root_length] == 0);
 }
 
@@ -87,15 +87,15 @@ static int is_below(const char *path) {
 static const char *absolute(const char *path, char *buffer) {
   if (path[0] == '/') return path;
   char cwd[MAX_PATH];
-  if (getcwd(cwd, sizeof cwd) == NULL) return path;
+  if (getcwd(cwd, sizeof cwd) == nullptr) return path;
   snprintf(buffer, MAX_PATH, "%.2000s/%.2000s", cwd, path);
   return buffer;
 }
 
 static void append(struct entry entry, const char *path, const char *other, const void *data) {
   entry.magic = MAGIC;
-  entry.path_length = path == NULL ? 0 : (uint32_t)strlen(path);
-  entry.other_length = other == NULL ? 0 : (uint32_t)strlen(other);
+  entry.path_length = path == nullptr ? 0 : (uint32_t)strlen(path);
+  entry.other_length = other == nullptr ? 0 : (uint32_t)strlen(other);
   struct iovec parts[] = {{&entry, sizeof entry},
                           {(void *)path, entry.path_length},
                           {(void *)other, entry.other_length},
@@ -114,10 +114,10 @@ static void note_change(int fd, enum kind kind, uint64_t from, uint64_t to) {
   if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode)) return;
   uint64_t size = (uint64_t)st.st_size, end = to < size ? to : size;
   uint64_t length = end > from ? end - from : 0;
-  char *data = NULL;
+  char *data = nullptr;
   if (length > 0) {
     char link[64];
-    if (length > MAX_PREIMAGE || (data = malloc(length)) == NULL) _exit(99);
+    if (length > MAX_PREIMAGE || (data = malloc(length)) == nullptr) _exit(99);
     /* Opened again, for the descriptor may be open for writing only. */
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     int reader = (int)syscall(SYS_openat, AT_FDCWD, link, O_RDONLY | O_CLOEXEC, 0);
@@ -126,7 +126,7 @@ static void note_change(int fd, enum kind kind, uint64_t from, uint64_t to) {
     if (got != (long)length) _exit(99);
   }
   struct entry entry = {.kind = kind, .inode = st.st_ino, .offset = from, .old_size = size, .data_length = length};
-  append(entry, NULL, NULL, data);
+  append(entry, nullptr, nullptr, data);
   free(data);
 }
 
@@ -149,7 +149,7 @@ static uint64_t length_of(const struct iovec *parts, int count) {
   pthread_mutex_lock(&lock); \
   uint64_t at_ = (from); \
   note_change(fd, WRITE, at_, at_ + (length)); \
-  __typeof__(call) result_ = call; \
+  typeof(call) result_ = call; \
   int errno_ = errno; \
   pthread_mutex_unlock(&lock); \
   errno = errno_; \
@@ -208,7 +208,7 @@ static uint64_t note_sync(int fd, enum kind kind, uint64_t number) {
   if (fstat(fd, &st) != 0) return 0;
   pthread_mutex_lock(&lock);
   if (number == 0) number = ++syncs;
-  append((struct entry){.kind = kind, .inode = st.st_ino, .offset = number}, NULL, NULL, NULL);
+  append((struct entry){.kind = kind, .inode = st.st_ino, .offset = number}, nullptr, nullptr, nullptr);
   pthread_mutex_unlock(&lock);
   return number;
 }
@@ -231,10 +231,10 @@ static int opened(int fd) {
 }
 
 /* Notes a new file, or the content that O_TRUNC is about to drop. The entry of a new file can only follow its creation. */
-static int open_below(int fd, int existed, const char *path) {
+static int open_below(int fd, bool existed, const char *path) {
   struct stat st;
   if (fd < 0) return fd;
-  if (!existed && fstat(fd, &st) == 0) append((struct entry){.kind = CREATE, .inode = st.st_ino}, path, NULL, NULL);
+  if (!existed && fstat(fd, &st) == 0) append((struct entry){.kind = CREATE, .inode = st.st_ino}, path, nullptr, nullptr);
   return opened(fd);
 }
 
@@ -252,7 +252,7 @@ static int open_any(int directory, const char *path, int flags, mode_t mode) {
   if (!(flags & (O_CREAT | O_TRUNC))) return opened((int)syscall(SYS_openat, directory, path, flags, mode));
   struct stat st;
   pthread_mutex_lock(&lock);
-  int existed = stat(full, &st) == 0;
+  bool existed = stat(full, &st) == 0;
   if (existed && (flags & O_TRUNC) && !(flags & O_EXCL)) note_dropped_content(full);
   int fd = open_below((int)syscall(SYS_openat, directory, path, flags, mode), existed, full);
   int saved = errno;
@@ -288,7 +288,7 @@ static FILE *open_stream(const char *path, const char *mode, FILE *(*real)(const
   if (!is_below(absolute(path, buffer)) || mode[0] == 'r') return real(path, mode);
   int flags = O_CREAT | O_CLOEXEC | (strchr(mode, '+') ? O_RDWR : O_WRONLY) | (mode[0] == 'a' ? O_APPEND : O_TRUNC);
   int fd = open_any(AT_FDCWD, path, flags, 0666);
-  return fd < 0 ? NULL : fdopen(fd, mode);
+  return fd < 0 ? nullptr : fdopen(fd, mode);
 }
 
 FILE *fopen(const char *path, const char *mode) {
@@ -342,7 +342,7 @@ int unlink(const char *path) {
   if (!is_below(full)) return real(path);
   pthread_mutex_lock(&lock);
   keep(full, kept, &entry.inode);
-  if (kept[0] != 0) append(entry, full, kept, NULL);
+  if (kept[0] != 0) append(entry, full, kept, nullptr);
   int result = real(path), saved = errno;
   pthread_mutex_unlock(&lock);
   errno = saved;
@@ -373,7 +373,7 @@ int mkdir(const char *path, mode_t mode) {
   int result = real(path, mode), saved = errno;
   if (result == 0 && is_below(full)) {
     pthread_mutex_lock(&lock);
-    append((struct entry){.kind = MKDIR}, full, NULL, NULL);
+    append((struct entry){.kind = MKDIR}, full, nullptr, nullptr);
     pthread_mutex_unlock(&lock);
   }
   errno = saved;

@@ -5,16 +5,18 @@ import { spawnSync } from 'node:child_process';
 import { basename, join } from 'node:path';
 import type { LaunchCommand } from '@jackdaw/harness';
 
+const standard = '-std=c23';
+
 /** Returns the reason why preload libraries cannot be built on this machine, or undefined if they can. */
 export function whyNoLibraries(): string | undefined {
   const isHere = process.platform === 'linux' && compiler() !== undefined;
-  return isHere ? undefined : 'this needs Linux and a C compiler (cc, gcc or clang)';
+  return isHere ? undefined : 'this needs Linux and a compiler for C23 (cc, gcc or clang), such as GCC 16';
 }
 
 /** Compiles a library into the directory and returns its path. Throws if compilation fails. */
 export function compileLibrary(source: string, directory: string): string {
   const library = join(directory, `${basename(source, '.c')}.so`);
-  const args = ['-shared', '-fPIC', '-O2', '-o', library, source, '-ldl', '-lpthread'];
+  const args = [standard, '-shared', '-fPIC', '-O2', '-o', library, source];
   const built = spawnSync(compiler() ?? 'cc', args, { encoding: 'utf8' });
   if (built.status !== 0) throw new Error(`compiling ${source}: ${built.stderr}`);
   return library;
@@ -36,5 +38,5 @@ export function withLibrary(command: LaunchCommand, library: string, env: Readon
 }
 
 function compiler(): string | undefined {
-  return ['cc', 'gcc', 'clang'].find((name) => spawnSync(name, ['--version']).status === 0);
+  return ['cc', 'gcc', 'clang'].find((name) => spawnSync(name, [standard, '-E', '-x', 'c', '/dev/null']).status === 0);
 }

@@ -44,8 +44,8 @@ struct control {
   struct rule rules[8];
 };
 
-#define MAGIC 0x3130454256414853ull
-#define MAX_PATH 4096
+static constexpr uint64_t MAGIC = 0x3130454256414853ull;
+static constexpr size_t MAX_PATH = 4096;
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 static char root[MAX_PATH];
@@ -53,14 +53,14 @@ static size_t root_length;
 static struct control *control;
 
 #define REAL(name) \
-  static __typeof__(&name) real; \
-  if (real == NULL) real = (__typeof__(&name))dlsym(RTLD_NEXT, #name)
+  static typeof(&name) real; \
+  if (real == nullptr) real = (typeof(&name))dlsym(RTLD_NEXT, #name)
 
-__attribute__((constructor)) static void start(void) {
+[[gnu::constructor]] static void start() {
   const char *below = getenv("MISBEHAVE_ROOT"), *path = getenv("MISBEHAVE_CONTROL");
-  if (below == NULL || path == NULL) return;
+  if (below == nullptr || path == nullptr) return;
   int fd = (int)syscall(SYS_openat, AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
-  void *mapped = fd < 0 ? MAP_FAILED : mmap(NULL, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  void *mapped = fd < 0 ? MAP_FAILED : mmap(nullptr, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   if (mapped == MAP_FAILED || ((struct control *)mapped)->magic != MAGIC) {
     fprintf(stderr, "misbehave: %s is no control file\n", path);
     _exit(99);
@@ -72,8 +72,8 @@ __attribute__((constructor)) static void start(void) {
 }
 
 /* Below 2^32, of a generator of its own for each thread. */
-static uint32_t draw(void) {
-  static __thread uint64_t state;
+static uint32_t draw() {
+  static thread_local uint64_t state;
   if (state == 0) state = ((uint64_t)getpid() << 32) ^ (uint64_t)(uintptr_t)&state ^ 0x9e3779b97f4a7c15ull;
   state ^= state << 13;
   state ^= state >> 7;
@@ -81,34 +81,34 @@ static uint32_t draw(void) {
   return (uint32_t)(state >> 16);
 }
 
-static int path_of(int fd, char *path) {
+static bool path_of(int fd, char *path) {
   char link[64];
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
   ssize_t length = readlink(link, path, MAX_PATH - 1);
-  if (length <= (ssize_t)root_length) return 0;
+  if (length <= (ssize_t)root_length) return false;
   path[length] = 0;
   return strncmp(path, root, root_length) == 0 && path[root_length] == '/';
 }
 
-static int takes_one(struct rule *rule) {
+static bool takes_one(struct rule *rule) {
   uint32_t left = atomic_load(&rule->times);
   while (left > 0) {
-    if (left == UINT32_MAX || atomic_compare_exchange_weak(&rule->times, &left, left - 1)) return 1;
+    if (left == UINT32_MAX || atomic_compare_exchange_weak(&rule->times, &left, left - 1)) return true;
   }
-  return 0;
+  return false;
 }
 
 /* The error that the call must fail with, or 0; delays it when a rule says so. */
 static int misbehave(int fd, enum call call) {
   char path[MAX_PATH];
-  int known = 0;
-  if (control == NULL) return 0;
+  bool known = false;
+  if (control == nullptr) return 0;
   for (size_t i = 0; i < COUNT(control->rules); i++) {
     struct rule *rule = &control->rules[i];
     if (atomic_load(&rule->call) != call) continue;
     if (!known && !path_of(fd, path)) return 0;
-    known = 1;
-    if (strstr(path + root_length, rule->part) == NULL) continue;
+    known = true;
+    if (strstr(path + root_length, rule->part) == nullptr) continue;
     if (draw() % 1000000 >= rule->chance || !takes_one(rule)) continue;
     atomic_fetch_add(&rule->struck, 1);
     uint32_t delay_us = rule->least_us;
@@ -126,7 +126,7 @@ static int misbehave(int fd, enum call call) {
 
 /* errno is left alone by a rule that only delays. */
 #define FAILING(fd, call, failed) \
-  if (control != NULL) { \
+  if (control != nullptr) { \
     int before_ = errno, error_ = misbehave(fd, call); \
     errno = error_ != 0 ? error_ : before_; \
     if (error_ != 0) return failed; \
@@ -223,10 +223,10 @@ ALLOCATING(fallocate64, off64_t)
 
 /* The wall clock ------------------------------------------------------------------------------------------------------------- */
 
-#define SECOND 1000000000ll
+static constexpr int64_t SECOND = 1'000'000'000;
 
 static struct timespec shifted(struct timespec now) {
-  int64_t offset = control == NULL ? 0 : atomic_load(&control->clock_offset_ns);
+  int64_t offset = control == nullptr ? 0 : atomic_load(&control->clock_offset_ns);
   int64_t ns = (int64_t)now.tv_sec * SECOND + now.tv_nsec + offset;
   return (struct timespec){.tv_sec = ns / SECOND, .tv_nsec = ns % SECOND};
 }
@@ -251,6 +251,6 @@ int gettimeofday(struct timeval *restrict now, void *restrict zone) {
 time_t time(time_t *into) {
   struct timespec now;
   clock_gettime(CLOCK_REALTIME, &now);
-  if (into != NULL) *into = now.tv_sec;
+  if (into != nullptr) *into = now.tv_sec;
   return now.tv_sec;
 }

@@ -2,7 +2,7 @@
  * Adds the missing messages to packages/protocol/test/testdata/golden-messages.json. Each is encoded by Kafka's own classes in
  * its oldest, first flexible and newest version.
  *
- *   node dist/test/peer/golden/main.js        after adding a message schema; needs JDK 17 and Maven
+ *   node dist/test/peer/golden/main.js        after adding a message schema; needs JDK 25 and Maven
  *
  * Before a line is added, the values that Kafka prints are compared with those that Jackdaw decodes.
  */

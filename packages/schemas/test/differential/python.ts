@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 export const protobufVersion = '7.37.1';
 export const jsonschemaVersion = '4.26.0';
-const grpcToolsVersion = '1.86.0';
+const grpcToolsVersion = '1.86.1';
 const timeoutMs = 300_000;
 const maxOutputBytes = 2 ** 29;
 

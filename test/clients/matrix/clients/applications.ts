@@ -48,6 +48,7 @@ export const connect: Client = {
   versions: [
     { version: '3.7.2', year: 2024 },
     { version: '4.3.1', year: 2026 },
+    { version: '4.4.0', year: 2026 },
   ],
 };
 
@@ -63,7 +64,8 @@ export const mirrorMaker: Client = {
   install: (version) => withConnect(version, '../drivers/mirror.js'),
   versions: [
     { version: '3.7.2', year: 2024 },
-    { version: '4.3.1', year: 2026, isInSlice: true },
+    { version: '4.3.1', year: 2026 },
+    { version: '4.4.0', year: 2026, isInSlice: true },
   ],
 };
 
@@ -87,10 +89,11 @@ export const spring: Client = {
     { version: '2.9.13', year: 2023 },
     { version: '3.1.2', year: 2024 },
     { version: '4.0.9', year: 2026 },
+    { version: '4.2.1', year: 2026 },
   ],
 };
 
-/** The JDK internals that Spark and Flink access, which Java 17 encapsulates by default. */
+/** The JDK internals that Spark and Flink access, which Java encapsulates by default. */
 const opened = ['lang', 'lang.invoke', 'lang.reflect', 'io', 'net', 'nio', 'util', 'util.concurrent', 'util.concurrent.atomic']
   .map((name) => `java.${name}`)
   .concat('sun.nio.ch', 'sun.nio.cs', 'sun.security.action', 'sun.util.calendar')
@@ -108,11 +111,14 @@ export const spark: Client = {
   install: (version) => {
     const scala = version.startsWith('3.') ? '2.12' : '2.13';
     const artifacts = ['spark-sql', 'spark-sql-kafka-0-10'].map((name) => `org.apache.spark:${name}_${scala}:${version}`);
-    return javaDriver({ name: `spark-${version}`, artifacts, driver: 'Spark', flags: opened });
+    // The Hadoop of these versions calls Subject.getSubject, which throws on Java 25.
+    const needsJava17 = /^(3|4\.0)\./.test(version);
+    return javaDriver({ name: `spark-${version}`, artifacts, driver: 'Spark', flags: opened, needsJava17 });
   },
   versions: [
     { version: '3.5.10', year: 2023 },
     { version: '4.0.5', year: 2025 },
+    { version: '4.3.0', year: 2026 },
   ],
 };
 
@@ -120,6 +126,7 @@ export const spark: Client = {
 const flinkConnectors = new Map([
   ['1.20.5', '3.4.0-1.20'],
   ['2.0.2', '4.0.1-2.0'],
+  ['2.2.1', '5.0.0-2.2'],
 ]);
 
 export const flink: Client = {
@@ -145,6 +152,7 @@ export const flink: Client = {
   versions: [
     { version: '1.20.5', year: 2024 },
     { version: '2.0.2', year: 2025 },
+    { version: '2.2.1', year: 2026 },
   ],
 };
 

@@ -12,6 +12,7 @@ const kadmOf = new Map([
   ['1.15.3', '1.10.0'],
   ['1.18.1', '1.14.0'],
   ['1.22.4', '1.20.1'],
+  ['1.22.6', '1.20.1'],
 ]);
 
 export const franz: Client = {
@@ -27,7 +28,8 @@ export const franz: Client = {
     { version: '1.6.0', year: 2022, lacks: { 'delete-records': failsWithKafkaToo } },
     { version: '1.15.3', year: 2023, isInSlice: true },
     { version: '1.18.1', year: 2025 },
-    { version: '1.22.4', year: 2026, isInSlice: true },
+    { version: '1.22.4', year: 2026 },
+    { version: '1.22.6', year: 2026, isInSlice: true },
   ],
 };
 
@@ -41,7 +43,8 @@ export const sarama: Client = {
     { version: '1.30.0', year: 2021 },
     { version: '1.38.1', year: 2023, isInSlice: true },
     { version: '1.43.3', year: 2024 },
-    { version: '1.62.0', year: 2026, isInSlice: true },
+    { version: '1.62.0', year: 2026 },
+    { version: '1.63.0', year: 2026, isInSlice: true },
   ],
 };
 
@@ -119,7 +122,7 @@ async function buildDriver(
   const sources = [source, ...others].map((file) => `go/${file}`);
   const name = `go/${source.replace('.go', '')}-${version}-${fingerprint(...sources)}`;
   const directory = await cached(name, async (buildDirectory) => {
-    writeFileSync(join(buildDirectory, 'go.mod'), 'module driver\n\ngo 1.21\n');
+    writeFileSync(join(buildDirectory, 'go.mod'), 'module driver\n\ngo 1.27\n');
     for (const file of others) copyFileSync(join(driverSources, 'go', file), join(buildDirectory, file));
     const text = readFileSync(join(driverSources, 'go', source), 'utf8');
     writeFileSync(join(buildDirectory, 'main.go'), text.replace('github.com/IBM/sarama', saramaModule(version)));

@@ -1,7 +1,7 @@
 /** Apache Kafka's Java client, starting from the oldest version that Kafka 4 supports. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { javaVersion } from '../../../peer/java.ts';
+import { javaVersion, kafkaVersion } from '../../../peer/java.ts';
 import { cached, driverSources, fingerprint } from '../cache.ts';
 import { failsWithKafkaToo, type Client, type Command } from '../client.ts';
 import { assignedGroups, plainFeatures } from '../features.ts';
@@ -42,7 +42,13 @@ function installClient(version: string): Promise<Command> {
     name: `kafka-clients-${version}`,
     artifacts: [`org.apache.kafka:kafka-clients:${version}`],
     driver: 'Driver',
+    // The SASL login of these versions calls Subject.getSubject, which throws on Java 25. Older ones are not tested with SASL.
+    needsJava17: isAtLeast(version, '2.8') && !isAtLeast(version, '3.9.1'),
   });
+}
+
+function isAtLeast(version: string, minimum: string): boolean {
+  return version.localeCompare(minimum, 'en', { numeric: true }) >= 0;
 }
 
 export interface JavaDriver {
@@ -52,18 +58,31 @@ export interface JavaDriver {
   /** The driver's main class, which is also the name of its source file. */
   readonly driver: string;
   readonly flags?: readonly string[];
+  /** For a library version that cannot run on the current Java. */
+  readonly needsJava17?: boolean;
 }
 
-export async function javaDriver({ name, artifacts, driver, flags = [] }: JavaDriver): Promise<Command> {
-  const java = javaRuntime();
+export async function javaDriver({ name, artifacts, driver, flags = [], needsJava17 = false }: JavaDriver): Promise<Command> {
+  const jdk = needsJava17 ? await installJdk17() : { java: 'java', javac: 'javac', runtime: javaRuntime() };
   const libs = await mavenLibraries(name, artifacts);
   const sources = ['java/Trying.java', `java/${driver}.java`];
-  const classes = await cached(`java/${name}/driver-${fingerprint(...sources)}`, async (directory) => {
-    const files = sources.map((source) => join(driverSources, source));
-    await build(`the driver for ${name}`, ['javac', '-nowarn', '-d', directory, '-cp', `${libs}/*`, ...files]);
-  });
+  const classes = await cached(
+    `java/${name}/driver-${fingerprint(...sources)}-${jdk.runtime.replace(' ', '-')}`,
+    async (directory) => {
+      const files = sources.map((source) => join(driverSources, source));
+      await build(`the driver for ${name}`, [jdk.javac, '-nowarn', '-d', directory, '-cp', `${libs}/*`, ...files]);
+    },
+  );
   const quick = ['-Xmx1G', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
-  return { file: 'java', args: [...quick, ...flags, '-cp', `${classes}:${libs}/*`, driver], runtime: java };
+  return { file: jdk.java, args: [...quick, ...flags, '-cp', `${classes}:${libs}/*`, driver], runtime: jdk.runtime };
+}
+
+async function installJdk17(): Promise<{ java: string; javac: string; runtime: string }> {
+  const directory = await cached('java/jdk-17', (into) =>
+    install('Java 17', ['micromamba', 'create', '-y', '-q', '-p', join(into, 'prefix'), '-c', 'conda-forge', 'openjdk=17']),
+  );
+  const bin = join(directory, 'prefix/lib/jvm/bin');
+  return { java: join(bin, 'java'), javac: join(bin, 'javac'), runtime: 'Java 17' };
 }
 
 export function javaRuntime(): string {
@@ -71,7 +90,7 @@ export function javaRuntime(): string {
 }
 
 /** The version of Kafka Connect and MirrorMaker that the tests and benchmarks run. */
-export const connectVersion = '4.3.1';
+export const connectVersion = kafkaVersion;
 
 /** Returns a directory with the jars of Kafka Connect, its file connectors and MirrorMaker. */
 export function connectLibraries(version = connectVersion): Promise<string> {
@@ -83,6 +102,7 @@ export function connectLibraries(version = connectVersion): Promise<string> {
 export function mavenLibraries(name: string, artifacts: readonly string[]): Promise<string> {
   return cached(`java/${name}/libs`, async (directory) => {
     const pom = join(directory, 'pom.xml');
+    // The binding must match the SLF4J 1.7 that Kafka uses.
     writeFileSync(pom, pomOf([...artifacts, 'org.slf4j:slf4j-nop:1.7.36']));
     await install(name, ['mvn', '-q', '-B', '-f', pom, 'dependency:copy-dependencies', `-DoutputDirectory=${directory}`]);
   });

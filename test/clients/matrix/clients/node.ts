@@ -1,6 +1,6 @@
-/** The JavaScript clients in the matrix. They run on the current Node.js, unless they need a newer one. */
+/** The JavaScript clients in the matrix. */
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cached } from '../cache.ts';
 import { failsWithKafkaToo, type Client, type Command } from '../client.ts';
@@ -24,11 +24,7 @@ export const platformatic: Client = {
   name: 'platformatic',
   title: 'Node.js: @platformatic/kafka',
   features: plainFeatures,
-  install: async (version) => {
-    const command = await installPackages(`@platformatic/kafka@${version}`, '../drivers/platformatic.js');
-    // Version 2 does not support Node.js 20.
-    return version.startsWith('1.') ? command : withNodeAtLeast(24, command);
-  },
+  install: (version) => installPackages(`@platformatic/kafka@${version}`, '../drivers/platformatic.js'),
   versions: [
     {
       version: '1.11.0',
@@ -37,7 +33,8 @@ export const platformatic: Client = {
     },
     { version: '1.20.0', year: 2025, lacks: { groups: failsWithKafkaToo } },
     { version: '1.35.0', year: 2026, isInSlice: true, lacks: { transactions: failsWithKafkaToo } },
-    { version: '2.15.0', year: 2026, isInSlice: true },
+    { version: '2.15.0', year: 2026 },
+    { version: '2.20.0', year: 2026, isInSlice: true },
   ],
 };
 
@@ -81,7 +78,7 @@ export function installNest(version: string): Promise<Command> {
   return installPackages(`@nestjs/microservices@${version}`, '../drivers/application.js', { extras });
 }
 
-/** Installs a package into the cache, and loads it. For test clients that declare a newer Node.js than `npm ci` may assume. */
+/** Installs a package into the cache, and loads it. For test clients that `npm ci` does not install. */
 export async function loadPackage<Exports>(name: string, version: string): Promise<Exports> {
   return createRequire(`${await installIntoCache(`${name}@${version}`)}/`)(name) as Exports;
 }
@@ -97,14 +94,6 @@ async function installPackages(packageSpec: string, driver: string, options?: In
   const directory = await installIntoCache(packageSpec, options);
   const program = fileURLToPath(new URL(driver, import.meta.url));
   return { file: process.execPath, args: [program], cwd: directory, runtime: `Node.js ${process.versions.node.split('.')[0]}` };
-}
-
-/** Runs the command with that major version of Node.js from the npm registry, if the current one is older. */
-async function withNodeAtLeast(major: number, command: Command): Promise<Command> {
-  if (Number.parseInt(process.versions.node, 10) >= major) return command;
-  const name = `node-${process.platform}-${process.arch}`;
-  const directory = await installIntoCache(`${name}@${major}`);
-  return { ...command, file: join(directory, 'node_modules', name, 'bin/node'), runtime: `Node.js ${major}` };
 }
 
 function installIntoCache(packageSpec: string, { extras = [], env = [] }: InstallOptions = {}): Promise<string> {

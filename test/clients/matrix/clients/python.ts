@@ -1,6 +1,6 @@
 /**
- * The Python clients in the matrix. Each version runs on a contemporary Python, from PATH, pyenv or conda-forge, and has a
- * separate package directory.
+ * The Python clients in the matrix. Each version runs on Python 3.15 if it can, and otherwise on an older one. Python comes
+ * from PATH, pyenv or conda-forge, and each client version has a separate package directory.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
@@ -12,7 +12,7 @@ import type { Client, Command } from '../client.ts';
 import { assignedGroups, plainFeatures } from '../features.ts';
 import { install } from '../run-program.ts';
 
-/** The Python versions for which each client version has wheels, in order of preference. */
+/** The client versions that have no wheels for Python 3.15, and the Python versions to use instead, in order of preference. */
 const pythonsOf = new Map([
   ['confluent-kafka 0.11.6', ['3.7', '3.6']],
   ['confluent-kafka 1.0.1', ['3.7', '3.6']],
@@ -20,13 +20,17 @@ const pythonsOf = new Map([
   ['confluent-kafka 1.9.2', ['3.10', '3.9']],
   ['confluent-kafka 2.3.0', ['3.12', '3.11', '3.10']],
   ['confluent-kafka 2.5.0', ['3.12', '3.11', '3.10']],
+  ['confluent-kafka 2.6.1', ['3.13', '3.12', '3.11']],
   ['kafka-python 1.4.7', ['3.8', '3.7', '3.6']],
   ['kafka-python 2.0.2', ['3.8', '3.9', '3.10']],
+  // These two are pure Python, but their codec lz4 is not.
+  ['kafka-python 2.3.3', ['3.14']],
+  ['kafka-python 3.0.13', ['3.14']],
   ['aiokafka 0.5.2', ['3.7', '3.6']],
   ['aiokafka 0.7.2', ['3.9', '3.8', '3.7']],
   ['aiokafka 0.10.0', ['3.12', '3.11', '3.10']],
+  ['aiokafka 0.14.0', ['3.14']],
 ]);
-const newPythons = ['3.13', '3.12', '3.11', '3.10'];
 
 export const confluent: Client = {
   name: 'confluent-kafka',
@@ -64,25 +68,26 @@ export const aiokafka: Client = {
   name: 'aiokafka',
   title: 'Python: aiokafka',
   features: plainFeatures,
-  install: (version) =>
-    installPackages({ name: 'aiokafka', version, driver: 'aio.py', extras: [...codecs, ...kafkaPythonFor(version)] }),
+  install: (version) => installPackages({ name: 'aiokafka', version, driver: 'aio.py', extras: aiokafkaExtras(version) }),
   versions: [
     { version: '0.5.2', year: 2019 },
     { version: '0.7.2', year: 2021 },
     { version: '0.10.0', year: 2023 },
-    { version: '0.14.0', year: 2026, isInSlice: true },
+    { version: '0.14.0', year: 2026 },
+    { version: '0.15.0', year: 2026, isInSlice: true },
   ],
 };
 
-/** Up to 0.8, aiokafka depended on the kafka-python of its time. */
-function kafkaPythonFor(version: string): string[] {
-  return version === '0.7.2' ? ['kafka-python==2.0.2'] : [];
+/** Up to 0.8, aiokafka depended on the kafka-python of its time. Recent versions take all their codecs from cramjam. */
+function aiokafkaExtras(version: string): string[] {
+  if (version === '0.7.2') return [...codecs, 'kafka-python==2.0.2'];
+  return Number(version.split('.')[1]) < 14 ? codecs : ['cramjam'];
 }
 
 /** Installs Confluent's Protobuf serializer, with protoc. It is not in the matrix, because it only talks to the registry. */
 export function installConfluentProtobuf(version: string): Promise<Command> {
   const name = 'confluent-kafka[protobuf]';
-  return installPackages({ name, version, driver: 'public_protos.py', extras: ['grpcio-tools==1.86.0'] });
+  return installPackages({ name, version, driver: 'public_protos.py', extras: ['grpcio-tools==1.86.1'] });
 }
 
 export function installConfluentTelemetry(version: string): Promise<Command> {
@@ -101,7 +106,7 @@ interface PackageSpec {
 }
 
 async function installPackages({ name, version, driver, extras = [] }: PackageSpec): Promise<Command> {
-  const pythonVersions = pythonsOf.get(`${name} ${version}`) ?? newPythons;
+  const pythonVersions = pythonsOf.get(`${name} ${version}`);
   const { python, series } = await findPython(pythonVersions);
   const what = `${name} ${version}`;
   const packages = await cached(`python/${name}-${version}-on-${series}`, (directory) =>
@@ -111,9 +116,11 @@ async function installPackages({ name, version, driver, extras = [] }: PackageSp
   return { file: python, args: ['-W', 'ignore', join(driverSources, driver)], env, runtime: `Python ${series}` };
 }
 
-async function findPython(pythonVersions: readonly string[]): Promise<{ python: string; series: string }> {
+/** Returns the first of these Python versions that is installed. Otherwise it installs the first from conda-forge. */
+export async function findPython(pythonVersions: readonly string[] = ['3.15']): Promise<{ python: string; series: string }> {
   for (const series of pythonVersions) {
-    const python = [`python${series}`, ...fromPyenv(series)].find(isRunning);
+    // A pyenv shim comes last, because it works only in directories that select its version.
+    const python = [...fromPyenv(series), `python${series}`].find(isRunning);
     if (python !== undefined) return { python, series };
   }
   const [series] = pythonVersions;

@@ -33,7 +33,8 @@ function manifestOf(version: string): string {
   return `[package]
 name = "driver"
 version = "0.0.0"
-edition = "2021"
+edition = "2024"
+rust-version = "1.100"
 
 [dependencies]
 rdkafka = { version = "=${version}", features = ["libz-static", "zstd"] }

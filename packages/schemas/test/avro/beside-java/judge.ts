@@ -8,7 +8,7 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-export const avroVersion = '1.12.1';
+export const avroVersion = '1.12.2';
 const fetchTimeoutMs = 300_000;
 const judgeTimeoutMs = 600_000;
 const maxOutputBytes = 2 ** 30;
