@@ -287,7 +287,10 @@ function part(name, buildIt) {
 
 async function buildAll() {
   const forModules = Promise.all([part('pages', bundlePages), part('threads', bundleThreads), part('queue', bundleQueue)]);
-  if (process.argv.includes('--without-cli')) return void (await forModules);
+  if (process.argv.includes('--without-cli')) {
+    await forModules;
+    return;
+  }
   // Only the Node.js release that made a code cache can use it. Removing another release's cache makes the CLI's part stale.
   if (existsSync(bundle) && readCache(readFileSync(bundle, 'latin1')) === undefined) rmSync(codeCache, { force: true });
   const parts = await Promise.all([forModules, part('cli', () => bundleCli(forModules)), part('types', writeDeclarations)]);

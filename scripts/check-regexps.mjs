@@ -8,9 +8,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { analyse } from 'scslre';
-import { isCallExpression, isNewExpression, isRegularExpressionLiteral } from 'typescript/unstable/ast';
-import { createVirtualFileSystem } from 'typescript/unstable/fs';
-import { API } from 'typescript/unstable/sync';
+import { isCallExpression, isNewExpression, isRegularExpressionLiteral } from 'typescript/ast';
+import { API } from 'typescript/sync';
 
 /** The files that may call `RegExp`, whose argument cannot be analysed, with the reason why that is safe. */
 const constructedPatterns = new Map([
@@ -36,7 +35,6 @@ const constructedPatterns = new Map([
 ]);
 
 const packages = fileURLToPath(new URL('../packages/', import.meta.url));
-const virtualRoot = process.platform === 'win32' ? 'c:/regexps' : '/regexps';
 
 /** Returns the product's source files, relative to `packages`. The simulator reads only its own output. */
 function productFiles() {
@@ -58,21 +56,14 @@ function problemOf(literal) {
 }
 
 const files = productFiles();
-const configPath = `${virtualRoot}/tsconfig.json`;
-const fs = createVirtualFileSystem({
-  ...Object.fromEntries(files.map((path) => [`${virtualRoot}/${path}`, readFileSync(packages + path, 'utf8')])),
-  [configPath]: JSON.stringify({ compilerOptions: { noResolve: true, noLib: true, types: [], jsx: 'preserve' }, files }),
-});
-const api = new API({ fs });
-const project = api.updateSnapshot({ openProjects: [configPath] }).getProject(configPath);
+const api = new API();
 const unusedExceptions = new Set(constructedPatterns.keys());
 /** @type {string[]} */
 const problems = [];
 let literalCount = 0;
 for (const path of files) {
-  const tree = project?.program.getSourceFile(`${virtualRoot}/${path}`);
-  if (tree === undefined) throw new Error(`the compiler did not parse ${path}`);
-  /** @param {import('typescript/unstable/ast').Node} node */
+  const tree = api.createSourceFile(path, readFileSync(packages + path, 'utf8')).sourceFile;
+  /** @param {import('typescript/ast').Node} node */
   const visit = (node) => {
     let problem = null;
     if (isRegularExpressionLiteral(node)) {

@@ -20,7 +20,7 @@ export async function writeDeclarations() {
     })),
   );
   const inputs = modules.map(({ source }) => source);
-  const isolated = ['--ignoreConfig', '--noCheck', '--noResolve', '--isolatedDeclarations', '--lib', 'es2023'];
+  const isolated = ['--ignoreConfig', '--noCheck', '--noResolve', '--isolatedDeclarations', '--lib', 'es2025'];
   const emit = ['--declaration', '--emitDeclarationOnly', '--module', 'nodenext', '--rootDir', 'packages', '--outDir', scratch];
   await runNode([tsc, ...isolated, ...emit, ...inputs]);
   for (const { emitted, output } of modules) write(root + output, readFileSync(root + emitted));

@@ -30,7 +30,7 @@ export const fromSources = /** @satisfies {import('esbuild').BuildOptions} */ ({
   bundle: true,
   platform: 'node',
   format: 'cjs',
-  target: 'node20',
+  target: 'node26',
   write: false,
   metafile: true,
   logLevel: 'warning',

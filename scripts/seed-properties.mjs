@@ -2,6 +2,6 @@
 import { isMainThread } from 'node:worker_threads';
 
 if (isMainThread && process.env['NODE_TEST_CONTEXT'] !== undefined) {
-  const { default: fc } = await import('fast-check');
+  const fc = await import('fast-check');
   fc.configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? 1) });
 }

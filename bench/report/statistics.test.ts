@@ -1,7 +1,7 @@
 /** Tests the summary statistics: median, percentiles and spread. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { median, percentile, spread, summarise } from './statistics.ts';
 
 test('the median is the middle value, or the mean of the two middle values', () => {
@@ -36,8 +36,8 @@ test('the spread is relative to the median', () => {
   assert.equal(spread(summarise([0, 0, 5])), 0);
 });
 
-test('the median is always between the minimum and the maximum', () => {
-  fc.assert(
+test('the median is always between the minimum and the maximum', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.double({ noNaN: true, min: -1e9, max: 1e9 }), { minLength: 1 }), (values) => {
       const { least, most, median: middle } = summarise(values);
       assert.ok(least <= middle && middle <= most);

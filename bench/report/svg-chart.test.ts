@@ -1,7 +1,7 @@
 /** Tests SVG charts: axis ticks, plotted points, text escaping, and light and dark themes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { loadCharts } from './load-charts.ts';
 import { recordOf } from './record-fixture.ts';
 import { linearTicks, logTicks, renderChart, type Chart } from './svg-chart.ts';
@@ -30,9 +30,9 @@ test('logarithmic ticks follow a 1-2-5 sequence that covers the values', () => {
   assert.deepEqual(logTicks([0, 0.5, 8]), [0.5, 1, 2, 5, 10]);
 });
 
-test('every value lies between the first and the last tick of its axis', () => {
+test('every value lies between the first and the last tick of its axis', async () => {
   const value = fc.double({ min: 1e-3, max: 1e6, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { minLength: 1, maxLength: 20 }), (values) => {
       for (const ticks of [linearTicks(values), logTicks(values)]) {
         assert.ok(ticks.length >= 2 && ticks.every((tick, i) => i === 0 || tick > (ticks[i - 1] as number)));

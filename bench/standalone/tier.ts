@@ -235,7 +235,7 @@ async function downloadPieces(url: string): Promise<void> {
   }
   store.close();
   process.send?.(bytes / mebibyte / ((performance.now() - startMs) / 1_000));
-  process.disconnect();
+  process.disconnect?.();
 }
 
 /** Sends a message when it starts to read, and then one with the rate in MiB/s. */
@@ -260,7 +260,7 @@ async function readTier(argument: string): Promise<void> {
   }
   process.send?.(bytes / mebibyte / ((performance.now() - startMs) / 1_000));
   await cluster.close();
-  process.disconnect();
+  process.disconnect?.();
 }
 
 /** Measures the time from sending a record to receiving it, until `end` settles. */

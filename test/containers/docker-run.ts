@@ -46,7 +46,9 @@ export const dockerRunChecks: readonly ImageCheck[] = [
   { name: "docker run: other images' entry points, variables and health check tools", run: checkOtherImages },
   {
     name: "docker run: a command for Strimzi's image finds bin and config",
-    run: async (image) => void (await docker('run', '--rm', image, 'ls', 'bin/kafka-topics.sh', 'config/server.properties')),
+    run: async (image) => {
+      await docker('run', '--rm', image, 'ls', 'bin/kafka-topics.sh', 'config/server.properties');
+    },
   },
   { name: "docker run: the volumes of files for Apache's image", run: checkApacheVolumes },
   { name: "docker run: a volume with Kafka's data is rejected and unchanged", run: checkKafkaVolume },

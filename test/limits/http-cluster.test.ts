@@ -52,9 +52,10 @@ describe('large state on another broker', { skip: skipUnlessLinux }, () => {
       groupId = coordinators.find(({ nodeId }) => nodeId === peerId)?.key;
     }
     const committedMetadata = 'x'.repeat(12_000);
+    const committer = { groupId, generationIdOrMemberEpoch: -1, memberId: '' };
     for (let first = 0; first < partitionCount;) {
       const partitions = times(50, (index) => ({ partitionIndex: first + index, committedOffset: 0, committedMetadata }));
-      const body = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: 'wide', partitions }] };
+      const body = { ...committer, topics: [{ name: 'wide', partitions }] };
       const { topics } = await connection.request({ ...apis.offsetCommit, version: 8, body, timeoutMs: 60_000 });
       const errorCode = topics[0]?.partitions[0]?.errorCode ?? assert.fail('no result');
       if (errorCode === ErrorCode.NONE) first += partitions.length;

@@ -4,7 +4,7 @@ import { after, test } from 'node:test';
 import { apis, listScheduledRecords, partitionForKey } from '@jackdaw/client';
 import { crc32c } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const cluster = await startCluster();
 after(() => cluster.stop());
@@ -32,7 +32,7 @@ const scenario = fc.record({
   steps: fc.array(step, { minLength: 30, maxLength: 30 }),
 });
 
-for (const [index, { partitions, growsAt, steps }] of fc.sample(scenario, { seed: 1, numRuns: 12 }).entries()) {
+for (const [index, { partitions, growsAt, steps }] of (await fc.sample(scenario, { seed: 1, numRuns: 12 })).entries()) {
   test(`model ${index}: ${partitions} partition(s)${growsAt < steps.length ? ', and then two more' : ''}`, async () => {
     const [topic, target, client] = [`later-${index}`, `due-${index}`, await cluster.client()];
     await cluster.createTopic(target);

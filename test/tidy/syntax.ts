@@ -1,10 +1,10 @@
 /**
  * Parses TypeScript files with the compiler, and collects the syntax that the style tests need and the linter has no rule for.
- * This is the only user of the compiler's API, which TypeScript 7 still labels unstable.
  */
 import {
   SyntaxKind,
   isArrayLiteralExpression,
+  isExpressionWithTypeArguments,
   isHeritageClause,
   isInterfaceDeclaration,
   isJsxSpreadAttribute,
@@ -16,9 +16,8 @@ import {
   isStringLiteral,
   type Node,
   type SourceFile as Tree,
-} from 'typescript/unstable/ast';
-import { createVirtualFileSystem } from 'typescript/unstable/fs';
-import { API } from 'typescript/unstable/sync';
+} from 'typescript/ast';
+import { API } from 'typescript/sync';
 import type { SourceFile } from './source-tree.ts';
 
 export interface ParsedFile extends SourceFile {
@@ -41,28 +40,11 @@ export interface Import {
   readonly isTypeOnly: boolean;
 }
 
-/** The root of the in-memory file system that the compiler sees. */
-const virtualRoot = process.platform === 'win32' ? 'c:/tidy' : '/tidy';
-
 /** Parses all files in one compiler process. Imports are not resolved, and nothing is type-checked. */
 export function parse(files: readonly SourceFile[]): ParsedFile[] {
-  const configPath = `${virtualRoot}/tsconfig.json`;
-  const config = {
-    compilerOptions: { noResolve: true, noLib: true, types: [], jsx: 'preserve' },
-    files: files.map(({ path }) => path),
-  };
-  const fs = createVirtualFileSystem({
-    ...Object.fromEntries(files.map(({ path, text }) => [`${virtualRoot}/${path}`, text])),
-    [configPath]: JSON.stringify(config),
-  });
-  const api = new API({ fs });
+  const api = new API();
   try {
-    const project = api.updateSnapshot({ openProjects: [configPath] }).getProject(configPath);
-    return files.map((file) => {
-      const tree = project?.program.getSourceFile(`${virtualRoot}/${file.path}`);
-      if (tree === undefined) throw new Error(`the compiler did not parse ${file.path}`);
-      return collectSyntax(file, tree);
-    });
+    return files.map((file) => collectSyntax(file, api.createSourceFile(file.path, file.text).sourceFile));
   } finally {
     api.close();
   }
@@ -81,7 +63,8 @@ function collectSyntax(file: SourceFile, tree: Tree): ParsedFile {
     }
     if (isNewExpression(node) && node.expression.getText(tree) === 'Date') newDateLines.push(lineOf(node));
     if (isHeritageClause(node) && node.token === SyntaxKind.ExtendsKeyword && !isInterfaceDeclaration(node.parent)) {
-      for (const { expression } of node.types) baseClasses.push({ name: expression.getText(tree), line: lineOf(node) });
+      for (const { expression } of node.types.filter(isExpressionWithTypeArguments))
+        baseClasses.push({ name: expression.getText(tree), line: lineOf(node) });
     }
     node.forEachChild(visit);
   };

@@ -53,6 +53,8 @@ export async function startBrokerProcesses(
       await whileFrozen().finally(() => process.kill(pid, 'SIGCONT'));
     },
     pids: () => brokers.map(({ pid }) => pid),
-    killAll: async () => void (await Promise.all(brokers.map((broker) => broker.kill()))),
+    killAll: async () => {
+      await Promise.all(brokers.map((broker) => broker.kill()));
+    },
   };
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Launcher for the jackdaw command, whose sources are in ../src and are bundled into ../dist. This directory uses CommonJS
 // because Node's ES module loader takes 10 ms to start.
-expectVersion(20, 19);
+expectVersion(26);
 if (process.argv[2] === 'server' && process.argv[3] === 'start') require('./heap-limit.js').fitHeapLimit();
 const { loadCli } = require('./bundle.js');
 
@@ -22,12 +22,10 @@ function hasSmallDataLimit() {
 /**
  * The rest would fail with a stack. So this file keeps to what old versions can read.
  * @param {number} major
- * @param {number} minor
  */
-function expectVersion(major, minor) {
-  const [ownMajor = 0, ownMinor = 0] = process.versions.node.split('.').map(Number);
-  if (ownMajor > major || (ownMajor === major && ownMinor >= minor)) return;
-  process.stderr.write(`error: OLD_NODE: jackdaw needs Node.js ${major}.${minor} or newer, and this is ${process.versions.node}
+function expectVersion(major) {
+  if (parseInt(process.versions.node, 10) >= major) return;
+  process.stderr.write(`error: OLD_NODE: jackdaw needs Node.js ${major} or newer, and this is ${process.versions.node}
 hint: https://nodejs.org has newer ones\n`);
   process.exit(1);
 }

@@ -38,10 +38,10 @@ test('help COMMAND equals COMMAND --help, and every example parses', async () =>
 
 test('an unsupported Node version gives an error message instead of a stack trace', () => {
   const bin = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
-  const code = `Object.defineProperty(process, 'versions', { value: { node: '18.20.4' } }); require(${JSON.stringify(bin)});`;
+  const code = `Object.defineProperty(process, 'versions', { value: { node: '25.9.0' } }); require(${JSON.stringify(bin)});`;
   const { status, stderr } = spawnSync(process.execPath, ['--eval', code], { encoding: 'utf8' });
   assert.equal(status, 1);
-  assert.match(stderr, /^error: OLD_NODE: jackdaw needs Node.js 20.19 or newer, and this is 18.20.4\nhint: .*\n$/);
+  assert.match(stderr, /^error: OLD_NODE: jackdaw needs Node.js 26 or newer, and this is 25.9.0\nhint: .*\n$/);
 });
 
 test('every command in the manifest can be loaded', async () => {

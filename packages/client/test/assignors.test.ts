@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { assignPartitions, type GroupAssignment } from '../src/assignors.ts';
 
 function texts(assignment: GroupAssignment): Record<string, string> {
@@ -35,10 +35,10 @@ test('roundrobin skips a member that is not subscribed to the topic', () => {
   assert.deepEqual(texts(assignPartitions('roundrobin', members, counts)), { m1: 'a0 a2', m2: 'a1 b0 b1 b2' });
 });
 
-test('every partition is assigned to exactly one member that is subscribed to its topic', () => {
+test('every partition is assigned to exactly one member that is subscribed to its topic', async () => {
   const topics = fc.uniqueArray(fc.constantFrom('a', 'b', 'c'), { minLength: 1 });
   const members = fc.array(topics, { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom('range' as const, 'roundrobin' as const),
       members,

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameDecoder, maxFrameBytes } from '../src/framing.ts';
 
 function frameOf(body: Uint8Array): Buffer {
@@ -13,9 +13,9 @@ function frameOf(body: Uint8Array): Buffer {
   return frame;
 }
 
-test('the same frames are decoded regardless of how the stream is split', () => {
+test('the same frames are decoded regardless of how the stream is split', async () => {
   const bodies = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(bodies, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 20 }), (frames, cuts) => {
       const stream = Buffer.concat(frames.map(frameOf));
       const decoder = new FrameDecoder('test');

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { recordSearch, type SearchedRecord } from '../src/record-search.ts';
 
 const bytesOf = (text: string | null): Uint8Array | null => (text === null ? null : Buffer.from(text));
@@ -29,13 +29,13 @@ test('text is matched case-insensitively in the key, value and headers', () => {
   assert.throws(() => recordSearch('x'.repeat(1_001)), /1001 characters, but the limit is 1000/);
 });
 
-test('the prefilter reports every matching record for arbitrary characters', () => {
+test('the prefilter reports every matching record for arbitrary characters', async () => {
   const letters = fc.string({
     unit: fc.constantFrom('a', 'B', 'k', 'K', '\u212a', 'İ', 'i', '=', '.', '"', '\\', 'ä', 'Ä', 'σ', 'Σ', '\u0000'),
     maxLength: 12,
   });
   const json = fc.record({ a: letters }).map((value) => JSON.stringify(value));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(letters, json), { minLength: 1, maxLength: 20 }), letters, (values, text) => {
       const search = recordSearch(text);
       if (search === null) return;

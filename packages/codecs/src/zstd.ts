@@ -143,7 +143,7 @@ function readContentSize(view: DataView, position: number, sizeBytes: number): n
 }
 
 function nativeZstd(): NativeZstd | undefined {
-  const candidate: Partial<NativeZstd> = zlib as unknown as Partial<NativeZstd>;
+  const candidate: Partial<NativeZstd> = zlib;
   if (candidate.zstdCompressSync === undefined || candidate.zstdDecompressSync === undefined) return undefined;
   return candidate as NativeZstd;
 }

@@ -14,7 +14,7 @@ import {
   type CodecId,
   type CodecName,
 } from '@jackdaw/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { nodeCodecs } from '../src/codecs.ts';
 import { compressZstdByWasm, decompressZstdByWasm } from '../src/zstd-wasm.ts';
@@ -39,12 +39,12 @@ for (const vector of vectors) {
 }
 
 for (const name of kinds) {
-  test(`${name} round-trips arbitrary input`, () => {
+  test(`${name} round-trips arbitrary input`, async () => {
     const repetitive = fc
       .array(fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 12 }), fc.integer({ min: 1, max: 400 })), { maxLength: 40 })
       .map((parts) => Buffer.concat(parts.flatMap(([bytes, times]) => Array.from({ length: times }, () => bytes))));
     const random = fc.uint8Array({ maxLength: 2_000, size: 'max' }).map((bytes) => Buffer.from(bytes));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(repetitive, random), (bytes) => {
         const compressed = nodeCodecs.compress(idOf(name), bytes);
         assert.ok(Buffer.from(inflate(name, compressed, bytes.length)).equals(bytes));
@@ -76,9 +76,9 @@ for (const name of kinds) {
     assert.ok(Buffer.from(inflate(name, outer, inner.length)).equals(inner));
   });
 
-  test(`F6: corrupt ${name} input either decodes or throws a documented error`, () => {
+  test(`F6: corrupt ${name} input either decodes or throws a documented error`, async () => {
     const sound = Buffer.from(nodeCodecs.compress(idOf(name), large.subarray(0, 5_000)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(sound.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 }), (damage) => {
         const bytes = Buffer.from(sound);
         for (const [position, value] of damage) bytes[position] = value;

@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ConsumerGroupHeartbeatResponse } from '../src/messages.ts';
 import { ClassicConsumer } from './script/classic-consumer.ts';
 import { type Consumer, heartbeatOf, newConsumer, onHeartbeat, reconcile } from './script/consumer.ts';
@@ -97,7 +97,9 @@ class Model {
     if (epoch !== null && (epoch === -1 || instanceId !== null)) {
       const request = { ...heartbeatOf(this.consumer(name), groupId), memberId, memberEpoch: epoch };
       this.requests++;
-      this.world.shard.consumerGroupHeartbeat(request, this.world.context(name, 1), () => void this.responses++);
+      this.world.shard.consumerGroupHeartbeat(request, this.world.context(name, 1), () => {
+        this.responses++;
+      });
     }
     this.startProcess(name);
   }
@@ -260,8 +262,8 @@ function expectReplayed(model: Model): void {
   assert.deepEqual(stateOf(model).all, before, 'loaded from the snapshot');
 }
 
-test('KIP-848: under faults, no partition has two owners, none is revoked needlessly, and the group converges', () => {
-  fc.assert(
+test('KIP-848: under faults, no partition has two owners, none is revoked needlessly, and the group converges', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { minLength: 20, maxLength: 200 }), (actions) => {
       const model = new Model({ consumers: names, classics: [] });
       for (const { act } of actions) {
@@ -320,8 +322,8 @@ function startAgain(name: string): (model: Model) => void {
   };
 }
 
-test('KIP-848: a group with members of both protocols is upgraded and downgraded as they join and leave', () => {
-  fc.assert(
+test('KIP-848: a group with members of both protocols is upgraded and downgraded as they join and leave', async () => {
+  await fc.assert(
     fc.property(fc.array(mixedAction, { minLength: 20, maxLength: 150 }), (actions) => {
       const model = new Model({ consumers: ['a', 's'], classics: ['k', 'l'] });
       for (const { act } of actions) {

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Deadlines } from '../src/deadlines.ts';
 
 function at(deadlines: Deadlines, nowMs: number): void {
@@ -56,9 +56,9 @@ test('D7: a broker stall postpones deadlines', () => {
   assert.equal(fired, 1);
 });
 
-test('the heap matches a simple model under random arming and cancellation', () => {
+test('the heap matches a simple model under random arming and cancellation', async () => {
   const change = fc.record({ index: fc.nat(19), delayMs: fc.nat(1_000), isCancel: fc.boolean(), passMs: fc.nat(400) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 200 }), (changes) => {
       const deadlines = new Deadlines();
       let nowMs = 0;

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { protocolsOf } from './script/group-commands.ts';
 import { World } from './script/world.ts';
 
@@ -290,8 +290,8 @@ function stateOf(model: Model): unknown {
   return { described, offsets };
 }
 
-test('D2, D4, D5: under faults, no partition has two owners and no acknowledged commit is lost', () => {
-  fc.assert(
+test('D2, D4, D5: under faults, no partition has two owners and no acknowledged commit is lost', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { minLength: 20, maxLength: 150 }), (actions) => {
       const model = new Model();
       for (const act of actions) act(model);

@@ -1,10 +1,10 @@
 /** Tests the packed strings that hold idle groups, offsets and transactional ids. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Packer, Unpacker } from '../src/packing.ts';
 
-test('numbers, texts and bytes survive packing', () => {
+test('numbers, texts and bytes survive packing', async () => {
   const number = fc.oneof(fc.integer(), fc.maxSafeInteger(), fc.constantFrom(2 ** 63, -(2 ** 63), 2 ** 50 - 1, 1 - 2 ** 50, 0.5));
   const value = fc.oneof(number, fc.string({ unit: 'binary' }), fc.uint8Array(), fc.constant(new Uint8Array(10_000).fill(255)));
   const property = fc.property(fc.array(value), (values) => {
@@ -20,5 +20,5 @@ test('numbers, texts and bytes survive packing', () => {
     );
     assert.deepEqual([read, from.hasMore], [[...values], false]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

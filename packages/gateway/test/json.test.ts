@@ -1,7 +1,7 @@
 /** Tests that request JSON is split into values without losing digits, and that invalid JSON is rejected. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RestError } from '../src/http/rest-error.ts';
 import { JsonCursor } from '../src/json/json-cursor.ts';
 import { JsonStream } from '../src/json/json-stream.ts';
@@ -24,7 +24,7 @@ test('compaction removes whitespace and preserves all digits', () => {
   assert.equal(compact(Buffer.from(text)), '{"id":12345678901234567890,"price":1.10,"name":"a \\" b\\\\","list":[1,2]}');
 });
 
-test('the validator accepts exactly what JSON.parse accepts', () => {
+test('the validator accepts exactly what JSON.parse accepts', async () => {
   const pieces = [
     '{',
     '}',
@@ -60,12 +60,12 @@ test('the validator accepts exactly what JSON.parse accepts', () => {
     assert.deepEqual(JSON.parse(compact(Buffer.from(text)) ?? ''), expected, text);
   };
   const texts = fc.array(fc.constantFrom(...pieces), { maxLength: 12 }).map((list) => list.join(''));
-  fc.assert(fc.property(texts, check), { numRuns: 3_000 });
+  await fc.assert(fc.property(texts, check), { numRuns: 3_000 });
   const damaged = fc.tuple(fc.json(), fc.nat(), fc.constantFrom(...pieces)).map(([json, place, piece]) => {
     const at = place % (json.length + 1);
     return `${json.slice(0, at)}${piece}${json.slice(at + 1)}`;
   });
-  fc.assert(fc.property(damaged, check), { numRuns: 3_000 });
+  await fc.assert(fc.property(damaged, check), { numRuns: 3_000 });
   assert.equal(compact(Buffer.from(`${'['.repeat(1_001)}${']'.repeat(1_001)}`)), null);
 });
 
@@ -81,8 +81,8 @@ test('a cursor returns the raw values of an object', () => {
   cursor.expectEnd();
 });
 
-test('a cursor reads whatever JSON.stringify writes', () => {
-  fc.assert(
+test('a cursor reads whatever JSON.stringify writes', async () => {
+  await fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue()), fc.nat(4), (value, indent) => {
       const cursor = new JsonCursor(Buffer.from(JSON.stringify(value, null, indent)));
       const valueOf = (): unknown => JSON.parse(compact(cursor.value()) ?? '');
@@ -106,8 +106,8 @@ test('invalid JSON is rejected with status 400', () => {
   }
 });
 
-test('a stream yields the same objects for any chunk size', () => {
-  fc.assert(
+test('a stream yields the same objects for any chunk size', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.dictionary(fc.string(), fc.jsonValue()), { maxLength: 5 }),
       fc.integer({ min: 1, max: 9 }),

@@ -1,7 +1,7 @@
 /** Tests that metadata records use Kafka's encoding, and that unknown or truncated ones are rejected. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   brokerRegistrationChange,
   decodeRecord,
@@ -145,9 +145,9 @@ test('F15: an unknown entry format, frame version, record type or record version
   assert.throws(() => decodeRecordBatch(Uint8Array.of(2)), MetadataFormatError);
 });
 
-test('F15: a truncated record is rejected, never partially decoded', () => {
+test('F15: a truncated record is rejected, never partially decoded', async () => {
   const whole = encodeRecordBatch(everyType);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: whole.length - 1 }), (length) => {
       try {
         const records = decodeRecordBatch(whole.subarray(0, length));

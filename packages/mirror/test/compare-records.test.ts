@@ -110,7 +110,10 @@ test('a difference is found among more unmatched keys than fit in memory', async
 test('logs that match are read only once, however many keys they have', async () => {
   const entries = Array.from({ length: 40 }, (_, i): Entry => [i, `key-${i}`, 'same']);
   let batches = 0;
-  const onBatch = (): Promise<void> => Promise.resolve(void batches++);
+  const onBatch = (): Promise<void> => {
+    batches++;
+    return Promise.resolve();
+  };
   assert.equal(await keyDifference({ ...rangeOf(entries, entries, 40), onBatch }, 5), null);
   assert.equal(batches, 80);
 });

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch, eachBatch, encodeBatch, isValidCrc } from '@jackdaw/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fitBatches, UnfitBatchError } from '../src/fit-batches.ts';
 import { isSelected } from '../src/names.ts';
 import { settingChanges, settingsToCopy } from '../src/topic-settings.ts';
 
-test('patterns match exactly, except that * matches any text', () => {
+test('patterns match exactly, except that * matches any text', async () => {
   const selected = (name: string, included: string[], excluded: string[] = []) => isSelected(name, { included, excluded });
   assert.equal(selected('orders', ['*']), true);
   assert.equal(selected('orders', ['order']), false);
@@ -16,7 +16,7 @@ test('patterns match exactly, except that * matches any text', () => {
   assert.equal(selected('ab', ['a*ab']), false, 'nothing counts for two parts');
   assert.equal(selected('a'.repeat(200), [`${'a*'.repeat(100)}b`]), false);
   const part = fc.stringMatching(/^[a-c.*]{0,8}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(part, fc.stringMatching(/^[a-c.]{0,8}$/), (pattern, name) => {
       const expected = new RegExp(`^${pattern.replaceAll('.', String.raw`\.`).replaceAll('*', '.*')}$`).test(name);
       assert.equal(selected(name, [pattern]), expected);
@@ -27,9 +27,9 @@ test('patterns match exactly, except that * matches any text', () => {
 const batch = (baseOffset: number, lastOffset: number): Uint8Array =>
   encodeBatch({ records: [{ key: null, value: Buffer.from('x') }], baseOffset, lastOffset, leaderEpoch: 7 });
 
-test('fitted batches continue the log without gaps or duplicates, and only their epoch changes', () => {
+test('fitted batches continue the log without gaps or duplicates, and only their epoch changes', async () => {
   const ranges = fc.array(fc.tuple(fc.nat(3), fc.nat(5)), { minLength: 1, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(ranges, fc.nat(4), fc.nat(40), (steps, skipped, cut) => {
       let next = 0;
       const batches = steps.map(([gap, length]) => {

@@ -73,13 +73,17 @@ export function pemProblem(text: string, expected: 'PRIVATE KEY' | 'CERTIFICATE'
   if (blocks.length === 0) return `it has no complete ${expected.toLowerCase()}`;
   for (const [block, , body = ''] of blocks) {
     try {
-      if (expected === 'CERTIFICATE') void new X509Certificate(Buffer.from(body, 'base64'));
+      if (expected === 'CERTIFICATE') certificateOf(Buffer.from(body, 'base64'));
       else if (!isEncryptedPem(block)) createPrivateKey(block);
     } catch {
       return `a ${expected.toLowerCase()} in it cannot be decoded`;
     }
   }
   return null;
+}
+
+function certificateOf(der: Uint8Array): X509Certificate {
+  return new X509Certificate(der);
 }
 
 function isEncryptedPem(block: string): boolean {
@@ -173,12 +177,12 @@ function isUnsupported(error: unknown): boolean {
 }
 
 function assembled({ keys, trusted, others, hasRevocationList = false }: StoredKeys): KeyStore {
-  const certificates = others.map((der) => new X509Certificate(der));
+  const certificates = others.map(certificateOf);
   const entries = keys.map((der) => {
     const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
     return { key, chain: chainOf(key, certificates) };
   });
-  const marked = trusted.map((der) => new X509Certificate(der));
+  const marked = trusted.map(certificateOf);
   // Without keys, every certificate is trusted. With keys, Java also trusts each key's own certificate.
   const implied = entries.length === 0 ? certificates : entries.flatMap(({ chain }) => chain.slice(0, 1));
   const isLoose = (one: X509Certificate): boolean => !entries.some(({ chain }) => chain.some(({ raw }) => raw.equals(one.raw)));

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bodySteps, decodeBody, decodeWhole, encodeBody, encodeChunks } from '../src/codec.ts';
 import { interpretRead, interpretWrite } from '../src/interpret.ts';
 import { createTopicsRequest } from '../src/messages/19-create-topics.ts';
@@ -24,7 +24,7 @@ const testSeed = fc.readConfigureGlobal().seed ?? 1;
 
 const runsPerVersion = 15;
 
-test('every message version round-trips identically through the compiled and interpreted codecs', () => {
+test('every message version round-trips identically through the compiled and interpreted codecs', async () => {
   for (const { schema, version, name } of eachVersion()) {
     const property = fc.property(samplesOf(schema, version), ({ draft, body }) => {
       const encoded = encodeBody(schema, version, draft);
@@ -35,7 +35,7 @@ test('every message version round-trips identically through the compiled and int
       assert.deepEqual(interpretRead(schema, version, new Reader(encoded)), body, `${name}: interpreted`);
       assert.deepEqual(encodeBody(schema, version, body), encoded, `${name}: a body is a draft`);
     });
-    fc.assert(property, { numRuns: runsPerVersion, seed: testSeed + version });
+    await fc.assert(property, { numRuns: runsPerVersion, seed: testSeed + version });
   }
 });
 
@@ -231,7 +231,7 @@ test('a PartitionChangeRecord encodes only the changed fields', () => {
   assert.equal(body.leaderRecoveryState, -1);
 });
 
-test('incremental encoding produces the same bytes as one-shot encoding, even with long arrays', () => {
+test('incremental encoding produces the same bytes as one-shot encoding, even with long arrays', async () => {
   for (const { schema, version, name } of eachVersion()) {
     const property = fc.property(samplesOf(schema, version), ({ draft }) => {
       const long = lengthened(draft);
@@ -241,7 +241,7 @@ test('incremental encoding produces the same bytes as one-shot encoding, even wi
       chunks.push(...writer.takeChunks());
       assert.deepEqual(Buffer.concat(chunks), Buffer.from(encodeBody(schema, version, long)), name);
     });
-    fc.assert(property, { numRuns: 3, seed: testSeed + version });
+    await fc.assert(property, { numRuns: 3, seed: testSeed + version });
   }
 });
 

@@ -1,7 +1,7 @@
 /** Tests that a job's integers keep their digits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseJson } from '../src/bigint-json.ts';
 import { encodeData } from '../src/job-record.ts';
 
@@ -16,11 +16,11 @@ test('only an integer that would print differently as a number becomes a bigint'
   assert.throws(() => parseJson('[9007199254740993 1]'), SyntaxError);
 });
 
-test('a bigint is stored as an integer, and arrives with the same digits beside any other data', () => {
+test('a bigint is stored as an integer, and arrives with the same digits beside any other data', async () => {
   const property = fc.property(fc.bigInt(), fc.jsonValue(), (id, other) => {
     const text = encodeData({ id, other });
     assert.equal(text, `{"id":${id},"other":${JSON.stringify(other)}}`);
     assert.equal(encodeData(parseJson(text)), text);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

@@ -59,13 +59,21 @@ test('finding a recent job reads little of a long history, also beside an old re
   const { queue, work, newSender } = await open(t, 'history', { partitions: 2 });
   await queue.repeat('sweep', null, { every: '1000d' });
   let runs = 0;
-  work(() => void runs++);
+  work(() => {
+    runs++;
+  });
   await Promise.all(numbers(6_000).map(() => queue.add('x'.repeat(2_000), { delay: 1 })));
   await until('the history', () => runs === 6_000);
   const id = await queue.add(null);
   await cluster.waitForQueue('history');
   let fetches = 0;
-  const admin = new JobAdmin(client, 'history', { send: newSender(), beforePage: () => Promise.resolve(void fetches++) });
+  const admin = new JobAdmin(client, 'history', {
+    send: newSender(),
+    beforePage: () => {
+      fetches++;
+      return Promise.resolve();
+    },
+  });
   assert.equal((await admin.find(id))?.outcome, 'completed');
   // Each of the two topics has 12 MB. Reading one of them takes at least 12 fetches, and many more in small windows.
   assert.ok(fetches < 12, `${fetches} fetches`);

@@ -4,7 +4,7 @@ import { after, test } from 'node:test';
 import { partitionForKey } from '@jackdaw/client';
 import { crc32c } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Queue, Worker } from '../src/index.ts';
 
 const cluster = await startCluster();
@@ -76,7 +76,9 @@ class Model {
   }
 }
 
-for (const [index, { partitions, ordered, partitioner, steps }] of fc.sample(scenario, { seed: 1, numRuns: 12 }).entries()) {
+for (const [index, { partitions, ordered, partitioner, steps }] of (
+  await fc.sample(scenario, { seed: 1, numRuns: 12 })
+).entries()) {
   test(`model ${index}: ${ordered ? 'an ordered' : 'a'} queue with ${partitions} partition(s), and ${partitioner}`, async (t) => {
     const [name, brokers] = [`model-${index}`, cluster.bootstrapServers];
     const queue = new Queue<number>(name, { brokers });

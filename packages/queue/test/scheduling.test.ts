@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
 import { ConnectionError } from '@jackdaw/client';
 import { previousAttempts } from '@jackdaw/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CrashIsolation } from '../src/crash-isolation.ts';
 import { HeldJob } from '../src/held-job.ts';
 import { planFetches } from '../src/plan-fetches.ts';
@@ -13,7 +13,7 @@ import type { ProcessWorkers } from '../src/process-workers.ts';
 
 const idleLeader = { isReady: true, partitions: [0], hasBacklog: false, fetchedAtMs: 0, hasRunningJobs: false };
 
-test('fetches never ask for more than the free slots, and sequential ones never overlap', () => {
+test('fetches never ask for more than the free slots, and sequential ones never overlap', async () => {
   const leader = fc.record({
     isReady: fc.boolean(),
     partitions: fc.array(fc.nat(), { minLength: 1 }),
@@ -28,7 +28,7 @@ test('fetches never ask for more than the free slots, and sequential ones never 
     assert.ok(plans.every((plan) => plan.leader.isReady && plan.maxRecords >= 1));
     if (isSequential) assert.ok(plans.length <= (reserved > 0 ? 0 : 1));
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });
 
 test('idle leaders share the slots, and a leader with a backlog takes them all without starving the others', () => {
@@ -57,7 +57,12 @@ const newProcess = (): ProcessWorkers => ({ all: new Set(), isolating: new Set()
 
 function startIsolation(workers = newProcess()) {
   const state = { isIdle: true, wakeUps: 0 };
-  const worker = { isIdle: () => state.isIdle, wake: () => void state.wakeUps++ };
+  const worker = {
+    isIdle: () => state.isIdle,
+    wake: () => {
+      state.wakeUps++;
+    },
+  };
   const held = new Set<HeldJob>();
   const stalling = new Set<HeldJob>();
   const isolation = new CrashIsolation(

@@ -1,7 +1,7 @@
 /** Tests the adaptive reassignment throttle with arbitrary latencies and with a simulated broker that slows down under load. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { holdMs, leastBytesPerSecond, nextPace, type MovePace } from '../src/move-pace.ts';
 
 const mib = 1024 ** 2;
@@ -10,12 +10,12 @@ function exactly(ms: number) {
   return { ms, leastMs: ms, mostMs: ms };
 }
 
-test('the rate never falls at low latency, never rises at high latency, and never reaches zero', () => {
+test('the rate never falls at low latency, never rises at high latency, and never reaches zero', async () => {
   const sample = fc.record({
     p99Ms: fc.double({ min: 0.1, max: 500, noNaN: true }),
     sentBytes: fc.integer({ min: 0, max: 2e9 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sample, { maxLength: 100 }), (samples) => {
       let pace: MovePace | null = null;
       for (const [second, { p99Ms, sentBytes }] of samples.entries()) {
@@ -56,8 +56,8 @@ function copy({ capacity, seconds, baseMs }: { capacity: number; seconds: number
   return { rates, latencies };
 }
 
-test('a reassignment uses spare capacity and barely affects producer latency', () => {
-  fc.assert(
+test('a reassignment uses spare capacity and barely affects producer latency', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 48, max: 4_000 }), fc.constantFrom(5, 100), (capacityMib, calmMs) => {
       const capacity = capacityMib * mib;
       const { rates, latencies } = copy({ capacity, seconds: 600, baseMs: () => calmMs });
@@ -76,7 +76,7 @@ test('after an unrelated rise in latency, the reassignment slows down and then r
 });
 
 test('random variation of a third in the percentile does not slow a reassignment', () => {
-  let pace: MovePace | null = null;
+  let pace = null as MovePace | null;
   for (let second = 0; second < 300; second++) {
     const ms = 5 * (1 + Math.sin(second) / 3);
     const sentBytes = pace?.bytesPerSecond ?? 0;

@@ -62,7 +62,9 @@ export function leaderFixture(options: LeaderFixtureOptions = {}): LeaderFixture
     predecessor: options.predecessor ?? null,
     ...(options.lagMonitor && { lagMonitor: options.lagMonitor }),
     onHighWatermark: (highWatermark) => highWatermarks.push(highWatermark),
-    onUnsettled: () => void timesUnsettled++,
+    onUnsettled: () => {
+      timesUnsettled++;
+    },
   });
   return {
     log,

@@ -237,7 +237,10 @@ class Run {
     if (this.#below(10) === 0) return this.#leader.state.repeating.release(work, this.#nowMs, null);
     const { offset, times } = appendCopy(this.#log, work, this.#nowMs);
     const known = this.#model.get(work.record.id);
-    if (known?.offset !== work.record.offset) return void this.counts.stale++;
+    if (known?.offset !== work.record.offset) {
+      this.counts.stale++;
+      return;
+    }
     this.counts[work.kind === 'moved' ? 'moved' : 'fired']++;
     if (work.kind === 'moved') return void (known.offset = offset);
     for (const [index, atMs] of times.entries()) {

@@ -293,7 +293,9 @@ async function claimClusterPorts({ brokers = 1, config }: ClusterOptions): Promi
   const registry = await claimPorts(brokers);
   return {
     ports: [...kafka.ports, ...registry.ports],
-    release: async () => void (await Promise.all([kafka.release(), registry.release()])),
+    release: async () => {
+      await Promise.all([kafka.release(), registry.release()]);
+    },
   };
 }
 

@@ -207,7 +207,9 @@ test('reassigning the offsets topic keeps group members and committed offsets', 
     autoOffsetReset: 'earliest',
     autoCommitIntervalMs: 50,
     maxWaitMs: 50,
-    onAssigned: () => void assignments++,
+    onAssigned: () => {
+      assignments++;
+    },
   });
   try {
     const values = Array.from({ length: 100 }, (_, i) => `value ${i}`);

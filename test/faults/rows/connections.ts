@@ -181,7 +181,9 @@ async function holdConnections(cluster: FaultCluster, nodeId: number, count: num
     holder.disconnect();
     await ended;
   };
-  const release = async (): Promise<void> => void (await Promise.all(holders.map(end)));
+  const release = async (): Promise<void> => {
+    await Promise.all(holders.map(end));
+  };
   return { held, letGo: release };
 }
 

@@ -65,7 +65,9 @@ async function converse(input: Uint8Array): Promise<Outcome> {
         outcome = 'accepted';
         stream.write(message);
       },
-      onEnd: (): void => void ends++,
+      onEnd: (): void => {
+        ends++;
+      },
     };
     if (isServer) stream = acceptLeanStream(socket, clientPreface, codec, () => (streams++, events));
     else stream = openLeanStream({ address: 'leader:1', connect: () => Promise.resolve(socket) }, codec, {}, events);

@@ -131,7 +131,9 @@ function responseTo(frame: Buffer): ResponseInfo {
       responseCount++;
       response = { bytes: 0, hasResponse: true };
     },
-    abort: () => void responseCount++,
+    abort: () => {
+      responseCount++;
+    },
   };
   dispatcher.isLarge(frame);
   dispatcher.onRequest(connection, frame, slot);

@@ -104,5 +104,7 @@ async function startMirrorMaker(directory: string, jackdawAddress: string, kafka
   const classPath = join(await connectLibraries(), '*');
   const args = ['-Xmx512M', '-XX:TieredStopAtLevel=1', '-cp', classPath, 'org.apache.kafka.connect.mirror.MirrorMaker', file];
   const worker = new TestProcess({ file: 'java', args, env: process.env }, { name: 'MirrorMaker' });
-  stopWith(running, async () => void (await worker.stop('SIGKILL')));
+  stopWith(running, async () => {
+    await worker.stop('SIGKILL');
+  });
 }

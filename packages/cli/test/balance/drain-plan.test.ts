@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partitionKey } from '@jackdaw/client';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { planDrain } from '../../src/balance/drain-plan.ts';
 import type { BalanceState } from '../../src/balance/balance-state.ts';
 import { CommandError } from '../../src/failure.ts';
@@ -19,10 +19,10 @@ function drainError(situation: BalanceState, ids: readonly number[], minIsr = 1)
   return 'nothing is rejected';
 }
 
-test('a drain either moves every replica off the drained brokers or is rejected', () => {
+test('a drain either moves every replica off the drained brokers or is rejected', async () => {
   const ids = [1, 2, 3, 4, 5];
   const someReplicas = fc.shuffledSubarray(ids, { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(someReplicas, { minLength: 1, maxLength: 8 }),
       fc.subarray(ids, { minLength: 1 }),

@@ -45,7 +45,7 @@ async function fetchNameObstacle(cluster: Cluster, acls: readonly Acl[]): Promis
 function checkSeparators(principal: string): string | null {
   const isList = principal.includes('=') ? /[,;] *(User|Group):/.test(principal) : /[,;]/.test(principal);
   if (isList) return 'counts as one name, not as a list; create an ACL for each user or group';
-  if (!/^User:.*=.*[^\\], +[\w.]+=/.test(principal)) return null;
+  if (!/^User:[^=]*=.*[^\\], +[\w.]+=/.test(principal)) return null;
   return 'matches no certificate, because brokers write a subject without spaces after its commas';
 }
 

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RE2JS } from 're2js';
 import { compilePattern } from '../../src/consumer/subscription-pattern.ts';
 
@@ -73,7 +73,7 @@ test('an alternation of hundreds of topic names is accepted', () => {
   for (const flags of ['', '(?i)']) assert.deepEqual(matching(`${flags}^(${names.join('|')})$`, [...names, 'other']), names);
 });
 
-test('a match that is interrupted after every character agrees with RE2JS', () => {
+test('a match that is interrupted after every character agrees with RE2JS', async () => {
   const atoms = String.raw`a a b K é 😀 . . \n \w \W \pL [a-c] [^a] [aA] [kK] [b] ^ $ \A \z \b \B (?i) (?s) (?m) (?U) ()`.split(
     ' ',
   );
@@ -90,7 +90,7 @@ test('a match that is interrupted after every character agrees with RE2JS', () =
   }));
   const unit = fc.constantFrom('a', 'a', 'b', 'A', 'k', '\u212A', 'É', '😀', '\n', '-');
   let matches = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(patterns, fc.array(fc.string({ unit, maxLength: 3 }), { minLength: 20, maxLength: 20 }), (text, names) => {
       const pattern = compilePattern(text);
       assert.ok('match' in pattern);
@@ -108,11 +108,11 @@ test('a match that is interrupted after every character agrees with RE2JS', () =
   assert.ok(matches > 3_000);
 });
 
-test('the estimated size bounds the compiled size of any pattern', () => {
+test('the estimated size bounds the compiled size of any pattern', async () => {
   const structure = String.raw`( ( ) ) ) (?: (?i) (?P<n> [ [^ ] [:alpha:] [: :] \Q \E`;
   const parts = String.raw`${structure} \] \x{41} \pL | * ? - {30} {30} {0,30} {30,} abcdefgh`;
   const patterns = fc.array(fc.constantFrom(...parts.split(' ')), { maxLength: 9, size: 'max' }).map((all) => all.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(patterns, (text) => {
       const pattern = compilePattern(text);
       return 'error' in pattern || RE2JS.compile(text).programSize() <= 4 * (pattern.size + 1);

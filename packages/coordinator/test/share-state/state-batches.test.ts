@@ -1,7 +1,7 @@
 /** Tests merging of share state batches. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { applyBatches, combineBatches } from '../../src/share-state/state-batches.ts';
 import type { StateBatch } from '../../src/share-state/types.ts';
 
@@ -67,8 +67,8 @@ function winnerAt(batches: readonly StateBatch[], offset: number): string | null
   return first === undefined ? null : `${first.deliveryState}x${first.deliveryCount}`;
 }
 
-test('each offset gets the winning state, regardless of batch order', () => {
-  fc.assert(
+test('each offset gets the winning state, regardless of batch order', async () => {
+  await fc.assert(
     fc.property(fc.array(batch, { maxLength: 8 }), fc.integer({ min: -1, max: 30 }), (batches, startOffset) => {
       const result = combineBatches(batches, startOffset);
       for (let offset = 0; offset < 60; offset++) {

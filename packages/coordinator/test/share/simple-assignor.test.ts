@@ -1,7 +1,7 @@
 /** Tests that the `simple` share group assignor assigns every partition and balances the members. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Partitions } from '../../src/consumer/assignors/input.ts';
 import { assignSimply } from '../../src/share/simple-assignor.ts';
 
@@ -50,10 +50,10 @@ test('members keep their partitions as far as balance allows', () => {
   assert.equal(format(assign({ x: 2 }, ['x', 'x'], two)), 'a:x0 b:x1');
 });
 
-test('every partition is assigned and loads differ by at most one, for any previous assignment', () => {
+test('every partition is assigned and loads differ by at most one, for any previous assignment', async () => {
   const counts = fc.record({ x: fc.integer({ min: 0, max: 7 }), y: fc.integer({ min: 0, max: 7 }) });
   const sizes = fc.array(fc.tuple(counts, fc.integer({ min: 1, max: 9 })), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, (rounds) => {
       let assigned: ReadonlyMap<string, Partitions> = new Map();
       for (const [topics, members] of rounds) {

@@ -92,7 +92,9 @@ export class LogMoves {
 
   #inTurn({ name }: PartitionLog, change: () => Promise<void>): Promise<void> {
     const result = this.#changes.get(name)?.then(change) ?? change();
-    const forget = (): void => void (this.#changes.get(name) === settled && this.#changes.delete(name));
+    const forget = (): void => {
+      if (this.#changes.get(name) === settled) this.#changes.delete(name);
+    };
     const settled = result.then(forget, forget);
     this.#changes.set(name, settled);
     return result;

@@ -597,7 +597,12 @@ async function openMixedLog(): Promise<TestLog> {
 test('B15: a compaction finishes although retention deletes segments at any of its steps', async () => {
   const reference = await openMixedLog();
   let steps = 0;
-  await compact(reference, { pace: () => Promise.resolve(void steps++) });
+  await compact(reference, {
+    pace: () => {
+      steps++;
+      return Promise.resolve();
+    },
+  });
   const compacted = await recordsOf(reference.log);
   assert.equal(steps, 24);
   for (let step = 0; step < steps; step++) {

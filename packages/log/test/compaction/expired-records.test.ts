@@ -197,7 +197,9 @@ test('B21: a compaction gives way to a copy that begins after it has dropped a t
   const opened = await withDeletedKey();
   let slices = 0;
   // The first slice builds the offset map, and the second rewrites the first segment.
-  const throttle = async (): Promise<void> => void (++slices === 2 && beginCopy(opened));
+  const throttle = async (): Promise<void> => {
+    if (++slices === 2) beginCopy(opened);
+  };
   assert.equal(await compact(opened.log, laterMs, { throttle }), 'interrupted');
   assert.equal(await firstSafeOffset(opened.log), 0);
 });

@@ -1,5 +1,5 @@
 /** Tests the leader epoch cache's assignments, truncations and lookups. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LeaderEpochCache } from '../../src/epochs/leader-epoch-cache.ts';
@@ -44,9 +44,9 @@ test('truncation keeps the epoch that contains the truncation offset', () => {
   assert.equal(cache.epochForOffset(15), 2);
 });
 
-test('A4: lookups agree with a scan over all entries', () => {
+test('A4: lookups agree with a scan over all entries', async () => {
   const gaps = fc.array(fc.tuple(fc.integer({ min: 1, max: 3 }), fc.integer({ min: 1, max: 5 })), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(gaps, fc.integer({ min: -1, max: 40 }), fc.integer({ min: 0, max: 60 }), (steps, epoch, offset) => {
       const cache = new LeaderEpochCache();
       let entry = { epoch: 0, startOffset: 0 };

@@ -1,7 +1,7 @@
 /** Tests that the buffer of recent appends returns either exactly the file's bytes or nothing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RecentAppends } from '../../src/flush/recent-appends.ts';
 
 const maxBytes = 40;
@@ -16,8 +16,8 @@ const step = fc.record({
   safeShare: fc.constantFrom(0, 0, 0.5, 0.8, 1),
 });
 
-test('copied bytes always match the file content', () => {
-  fc.assert(
+test('copied bytes always match the file content', async () => {
+  await fc.assert(
     fc.property(fc.nat(100), fc.array(step, { maxLength: 40 }), (start, steps) => {
       const recent = new RecentAppends(maxBytes);
       let end = start;

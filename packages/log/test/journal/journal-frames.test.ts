@@ -1,7 +1,7 @@
 /** Tests the journal's frame format: round trips, corrupt frames and forged frames. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import { FileWindow } from '../../src/journal/file-window.ts';
 import { readJournalFile } from '../../src/journal/journal-file.ts';
@@ -40,8 +40,8 @@ function read(file: Buffer) {
   }));
 }
 
-test('frames round-trip, and a corrupt byte loses only the frame that contains it', () => {
-  fc.assert(
+test('frames round-trip, and a corrupt byte loses only the frame that contains it', async () => {
+  await fc.assert(
     fc.property(frames, fc.nat(), (written, anywhere) => {
       const parts = written.map((entries, number) => frameOf(entries, number));
       const file = Buffer.concat([encodeHeader(secret), ...parts]);
@@ -82,7 +82,9 @@ test('a frame forged inside a record is ignored, even if the enclosing frame is 
   assert.deepEqual(readFrames(file), []);
 });
 
-test('arbitrary bytes are parsed without error and yield no frames', () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 5_000 }), (bytes) => assert.deepEqual(readFrames(Buffer.from(bytes)), [])));
+test('arbitrary bytes are parsed without error and yield no frames', async () => {
+  await fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 5_000 }), (bytes) => assert.deepEqual(readFrames(Buffer.from(bytes)), [])),
+  );
   assert.equal(secretOf(new Uint8Array(0)), null);
 });

@@ -55,7 +55,9 @@ async function compactAll(manager: LogManager): Promise<string[]> {
     shouldContinue: () => true,
     cleanupLimitOf: endOf,
     mayCompact: () => true,
-    onResult: (log, { kind }) => void (kind === 'compacted' && names.push(log.name)),
+    onResult: (log, { kind }) => {
+      if (kind === 'compacted') names.push(log.name);
+    },
   });
   return names;
 }

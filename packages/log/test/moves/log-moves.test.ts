@@ -125,7 +125,12 @@ test('a truncation during a move is reflected in the destination', async () => {
       log.truncateTo(7);
       append(log, batchOf(['after the cut']), 2);
     };
-    const moving = move(manager, log, { ...unthrottled, throttle: async () => void (pieces++ === truncatedTo && cut()) });
+    const moving = move(manager, log, {
+      ...unthrottled,
+      throttle: async () => {
+        if (pieces++ === truncatedTo) cut();
+      },
+    });
     for (let turn = 0; turn < truncatedTo; turn++) await nextTurn();
     if (log.latestEpoch() !== 2) cut();
     assert.equal((await moving).kind, 'moved');
@@ -334,7 +339,9 @@ test('a copy becomes the log if the source disk is lost', async () => {
   const outcome = await move(manager, log, {
     ...unthrottled,
     shouldContinue: () => pieces === 0,
-    throttle: async () => void pieces++,
+    throttle: async () => {
+      pieces++;
+    },
   });
   assert.equal(outcome.kind, 'interrupted');
   await manager.shutdown({ brokerEpoch: 1 });

@@ -2,7 +2,7 @@
 import { encodeBatch, encodeEndTxnMarker } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
 import { append, openTestLog, readAll, startMs } from '../support.ts';
@@ -58,4 +58,4 @@ test('C8: the earlier of two open transactions in one replicated append sets the
   ]));
 
 test('C9: transactions that end in one replicated append are indexed in marker order', () =>
-  fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 25 }), compare)));
+  fc.assert(fc.property(fc.array(step, { maxLength: 25 }), compare)));

@@ -1,14 +1,14 @@
 /** Tests that pooled read buffers are reused only after they are returned, and by one reader at a time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ReadBuffers, trimmed } from '../../src/reading/read-buffers.ts';
 
 const mib = 1 << 20;
 
-test('no two readers share a buffer, in any order of takes and returns', () => {
+test('no two readers share a buffer, in any order of takes and returns', async () => {
   const step = fc.record({ sizeBytes: fc.integer({ min: 0, max: 2 * mib }), back: fc.nat({ max: 30 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const buffers = new ReadBuffers();
       const inUse: Buffer[] = [];

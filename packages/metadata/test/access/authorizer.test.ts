@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Authorizer, clientHost, type AclEntry, type Action, type AuthorizerSettings, type Subject } from '../../src/index.ts';
 
 const { ALL, READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = AclOperation;
@@ -72,7 +72,7 @@ function partsOf({ principal, groups, host, operation, resourceType }: Authoriza
   ];
 }
 
-test('the authorizer agrees with a linear-scan model after any ACL additions and removals', () => {
+test('the authorizer agrees with a linear-scan model after any ACL additions and removals', async () => {
   const run = (
     [drafts, removed]: [Omit<AclEntry, 'id'>[], boolean[]],
     requests: AuthorizationRequest[],
@@ -96,7 +96,7 @@ test('the authorizer agrees with a linear-scan model after any ACL additions and
     fc.boolean(),
     run,
   );
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });
 
 test('authorizing by resource type succeeds only if some resource of that type is allowed', () => {

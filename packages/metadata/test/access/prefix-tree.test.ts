@@ -1,7 +1,7 @@
 /** Compares the prefix tree with a linear scan. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PrefixTree } from '../../src/access/prefix-tree.ts';
 
 function prefixesOf(tree: PrefixTree<string>, name: string): string[] {
@@ -12,7 +12,7 @@ function prefixesOf(tree: PrefixTree<string>, name: string): string[] {
   return found;
 }
 
-test('a lookup visits exactly the stored prefixes of a name, shortest first', () => {
+test('a lookup visits exactly the stored prefixes of a name, shortest first', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b'), minLength: 1, maxLength: 6 });
   const steps = fc.array(fc.tuple(fc.boolean(), text), { maxLength: 60 });
   const run = (changes: (readonly [isAdded: boolean, prefix: string])[], names: string[]): void => {
@@ -33,7 +33,7 @@ test('a lookup visits exactly the stored prefixes of a name, shortest first', ()
       assert.deepEqual(prefixesOf(tree, name), expected);
     }
   };
-  fc.assert(fc.property(steps, fc.array(text), run), { numRuns: 1_000 });
+  await fc.assert(fc.property(steps, fc.array(text), run), { numRuns: 1_000 });
 });
 
 test('deleting all prefixes leaves no nodes', () => {

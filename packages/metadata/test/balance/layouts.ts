@@ -2,7 +2,7 @@
  * Helpers for planner tests: random layouts, and applying a plan to a layout.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { BrokerBalanceRole, Layout, LayoutBroker, LayoutPartition, LayoutTopic, PlannedMove } from '../../src/index.ts';
 
 export const gib = 1024 ** 3;

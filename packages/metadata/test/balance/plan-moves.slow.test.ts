@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { planMoves, unknownMachine, type LayoutBroker, type LayoutPartition, type PlannedMove } from '../../src/index.ts';
 import { anyLayout, carriedOut, gap, gib, partitionsOf, totals, type DrawnLayout } from './layouts.ts';
 
@@ -27,8 +27,8 @@ function isFixed(layout: DrawnLayout, move: PlannedMove): boolean {
   return topic?.partitions[move.partitionId]?.freedom === 'fixed';
 }
 
-test('a plan preserves each replication factor and places new replicas only on eligible brokers', () => {
-  fc.assert(
+test('a plan preserves each replication factor and places new replicas only on eligible brokers', async () => {
+  await fc.assert(
     fc.property(anything, (layout) => {
       const moves = planMoves(layout);
       const open = new Set(takers(layout).map(({ id }) => id));
@@ -47,8 +47,8 @@ test('a plan preserves each replication factor and places new replicas only on e
   );
 });
 
-test('replanning after a completed plan yields no moves', () => {
-  fc.assert(
+test('replanning after a completed plan yields no moves', async () => {
+  await fc.assert(
     fc.property(anything, (layout) => {
       assert.deepEqual(planMoves(carriedOut(layout, planMoves(layout))), []);
     }),
@@ -56,13 +56,13 @@ test('replanning after a completed plan yields no moves', () => {
   );
 });
 
-test('a new replica goes to an unused rack if one is available', () => {
+test('a new replica goes to an unused rack if one is available', async () => {
   const layouts = anyLayout({
     parts: ['filling', 'open', 'closed', 'leaving'],
     racks: ['a', 'b', 'c'],
     freedoms: ['free', 'repair'],
   });
-  fc.assert(
+  await fc.assert(
     fc.property(layouts, (layout) => {
       const rackOf = new Map(layout.brokers.map(({ id, rack }) => [id, rack]));
       const openRacks = takers(layout).map(({ rack }) => rack);
@@ -78,8 +78,8 @@ test('a new replica goes to an unused rack if one is available', () => {
   );
 });
 
-test('when all brokers are filling, no partition has two replicas in one rack while another rack is unused', () => {
-  fc.assert(
+test('when all brokers are filling, no partition has two replicas in one rack while another rack is unused', async () => {
+  await fc.assert(
     fc.property(anyLayout({ parts: ['filling'], racks: ['a', 'b', 'c', null] }), (layout) => {
       const rackOf = new Map(layout.brokers.map(({ id, rack }) => [id, rack]));
       const rackCount = new Set(rackOf.values()).size;
@@ -91,8 +91,8 @@ test('when all brokers are filling, no partition has two replicas in one rack wh
   );
 });
 
-test('when all brokers are filling, every partition ends up on as many machines as possible', () => {
-  fc.assert(
+test('when all brokers are filling, every partition ends up on as many machines as possible', async () => {
+  await fc.assert(
     fc.property(anyLayout({ parts: ['filling'], machines: ['x', 'y', 'z'] }), (layout) => {
       const machineOf = new Map(layout.brokers.map(({ id, machine }) => [id, machine]));
       const machineCount = new Set(machineOf.values()).size;
@@ -104,8 +104,8 @@ test('when all brokers are filling, every partition ends up on as many machines 
   );
 });
 
-test('a cluster on one machine gets the same plan as if its machine were unknown', () => {
-  fc.assert(
+test('a cluster on one machine gets the same plan as if its machine were unknown', async () => {
+  await fc.assert(
     fc.property(anything, (layout) => {
       const on = (machine: string | null) => ({ ...layout, brokers: layout.brokers.map((broker) => ({ ...broker, machine })) });
       assert.deepEqual(planMoves(on('laptop')), planMoves(on(null)));
@@ -114,8 +114,8 @@ test('a cluster on one machine gets the same plan as if its machine were unknown
   );
 });
 
-test('replica counts are balanced to within one, with the fewest copies', () => {
-  fc.assert(
+test('replica counts are balanced to within one, with the fewest copies', async () => {
+  await fc.assert(
     fc.property(anyLayout({ parts: ['filling'] }), (layout) => {
       const moves = planMoves(layout);
       const before = totals(layout, () => 1);
@@ -130,8 +130,8 @@ test('replica counts are balanced to within one, with the fewest copies', () => 
   );
 });
 
-test('a leaving broker is fully drained if enough other brokers exist', () => {
-  fc.assert(
+test('a leaving broker is fully drained if enough other brokers exist', async () => {
+  await fc.assert(
     fc.property(anyLayout({ parts: ['open', 'open', 'leaving'] }), (layout) => {
       const moves = planMoves(layout);
       const open = takers(layout).length;
@@ -149,9 +149,9 @@ test('a leaving broker is fully drained if enough other brokers exist', () => {
   );
 });
 
-test('leaders are spread as evenly as the replicas allow', () => {
+test('leaders are spread as evenly as the replicas allow', async () => {
   const small = anyLayout({ parts: ['filling'] }).filter((layout) => partitionsOf(layout).length <= 7);
-  fc.assert(
+  await fc.assert(
     fc.property(small, (layout) => {
       const after = carriedOut(layout, planMoves(layout));
       const leads = totals(after, (_, at) => (at === 0 ? 1 : 0));

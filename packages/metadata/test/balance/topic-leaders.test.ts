@@ -1,7 +1,7 @@
 /** Tests that the reassignment planner spreads the leaders of each topic. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { planMoves, unknownMachine, type BrokerBalanceRole } from '../../src/index.ts';
 import { carriedOut, gap, totals, type DrawnLayout } from './layouts.ts';
 
@@ -43,9 +43,9 @@ test('without a rebalance, as after an upgrade, a topic with crowded leaders sta
   assert.deepEqual(planMoves(layoutOf(threeBrokers, crowded, 'open')), []);
 });
 
-test('if every broker has every partition, the leaders of each topic and the totals end up within one', () => {
+test('if every broker has every partition, the leaders of each topic and the totals end up within one', async () => {
   const anyPartition = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(anyPartition, { minLength: 1, maxLength: 12 }), { minLength: 1, maxLength: 6 }), (topics) => {
       const layout = layoutOf([null, null, null, null], topics);
       const after = carriedOut(layout, planMoves(layout));
@@ -54,10 +54,10 @@ test('if every broker has every partition, the leaders of each topic and the tot
   );
 });
 
-test('when racks are turned on, no rack ends up with all the leaders of a topic', () => {
+test('when racks are turned on, no rack ends up with all the leaders of a topic', async () => {
   const anyPartition = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 3, maxLength: 3 });
   const anyTopic = (count: number) => fc.array(anyPartition, { minLength: count, maxLength: count });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(anyTopic(6), anyTopic(6), anyTopic(50)), (topics) => {
       const layout = layoutOf(['a', 'b', 'c', 'a'], topics);
       const after = carriedOut(layout, planMoves(layout));

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nearestName } from '@jackdaw/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   brokerConfigKeys,
   canonicalConfigText,
@@ -318,9 +318,9 @@ test('a misspelled name gets a suggestion, and an unrelated one does not', () =>
   assert.equal(nearestName('qqqq', brokerConfigKeys.keys()), null);
 });
 
-test('parsing never throws, and the canonical form of a valid value is valid', () => {
+test('parsing never throws, and the canonical form of a valid value is valid', async () => {
   const keys = [...topicConfigKeys.values()];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...keys),
       fc.oneof(fc.string(), fc.integer().map(String), fc.bigInt().map(String)),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { UsableBroker } from '../../src/controller/machine-placer.ts';
 import { placeReplicas } from '../../src/controller/placement.ts';
 import { unknownMachine } from '../../src/index.ts';
@@ -57,7 +57,7 @@ test("placement fails with Kafka's messages if there are too few brokers or all 
   assert.ok(!dead.ok && dead.reason.startsWith('All brokers are currently fenced'));
 });
 
-test('in any cluster, replicas are distinct, the first is unfenced, and a seed is reproducible', () => {
+test('in any cluster, replicas are distinct, the first is unfenced, and a seed is reproducible', async () => {
   const broker = fc.record({
     fenced: fc.boolean(),
     rack: fc.constantFrom(null, 'a', 'b', 'c'),
@@ -65,7 +65,7 @@ test('in any cluster, replicas are distinct, the first is unfenced, and a seed i
     instance: fc.integer({ min: 1, max: 3 }),
   });
   const cluster = fc.array(broker, { minLength: 1, maxLength: 12 }).filter((all) => all.some(({ fenced }) => !fenced));
-  fc.assert(
+  await fc.assert(
     fc.property(cluster, fc.nat(20), fc.nat(), fc.nat(), (all, partitionCount, choice, seed) => {
       const usable = all.map((it, brokerId) => ({ ...it, brokerId }));
       const spec = { partitionCount, replicationFactor: 1 + (choice % all.length), seed };

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { ApiKey } from '@jackdaw/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeSnapshot, encodeSnapshot, type MetadataImage } from '../../src/index.ts';
 import { contentsOf, creatableTopic, TestController, testUuid } from '../fixtures.ts';
 
@@ -51,7 +51,7 @@ const steps: readonly Step[] = [
   },
 ];
 
-test('any sequence of operations keeps the invariants of partitions, and all images agree', () => {
+test('any sequence of operations keeps the invariants of partitions, and all images agree', async () => {
   const run = (seed: number, choices: readonly number[]): void => {
     const prng = new Prng(seed);
     const test = new TestController({ seed });
@@ -79,7 +79,7 @@ test('any sequence of operations keeps the invariants of partitions, and all ima
     assert.deepEqual(sorted(restored), sorted(committed));
   };
   const choices = fc.array(fc.nat(), { minLength: 20, maxLength: 80 });
-  fc.assert(fc.property(fc.nat(), choices, run), { numRuns: 150 });
+  await fc.assert(fc.property(fc.nat(), choices, run), { numRuns: 150 });
 });
 
 function pick<T>(items: readonly T[], prng: Prng): T {

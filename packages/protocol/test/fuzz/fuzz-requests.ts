@@ -10,7 +10,7 @@ import { performance } from 'node:perf_hooks';
 import { isDeepStrictEqual } from 'node:util';
 import { fileURLToPath } from 'node:url';
 import { Prng } from '@jackdaw/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { apiDefinitions, isSupportedVersion } from '../../src/apis.ts';
 import { decodeBody, encodeBody } from '../../src/codec.ts';
 import { readRequestHeader, writeRequestHeader } from '../../src/headers.ts';
@@ -47,9 +47,9 @@ const maxHeapBytes = 768 * 1_048_576;
 const thoroughEvery = 8;
 const heapCheckEvery = 4_096;
 
-export function fuzzRequests({ count, seed }: { count: number; seed: number }): FuzzResult {
+export async function fuzzRequests({ count, seed }: { count: number; seed: number }): Promise<FuzzResult> {
   const prng = new Prng(seed);
-  const seeds = makeSeeds(seed);
+  const seeds = await makeSeeds(seed);
   const start = performance.now();
   let decoded = 0;
   let slowestMs = 0;
@@ -65,11 +65,12 @@ export function fuzzRequests({ count, seed }: { count: number; seed: number }): 
   return { frames: count, decoded, refused: count - decoded, slowestMs, seconds: (performance.now() - start) / 1000 };
 }
 
-function makeSeeds(seed: number): Seed[] {
-  return eachVersion().flatMap(({ schema, version }) => {
-    const samples = fc.sample(samplesOf(schema, version), { numRuns: samplesPerVersion, seed });
+async function makeSeeds(seed: number): Promise<Seed[]> {
+  const seeds = await Array.fromAsync(eachVersion(), async ({ schema, version }) => {
+    const samples = await fc.sample(samplesOf(schema, version), { numRuns: samplesPerVersion, seed });
     return samples.map(({ draft }, i) => makeSeed(schema, version, { draft, hasHeader: i % 2 === 0 }));
   });
+  return seeds.flat();
 }
 
 function makeSeed(schema: MessageSchema, version: number, { draft, hasHeader }: { draft: unknown; hasHeader: boolean }): Seed {
@@ -139,6 +140,6 @@ function countElements(value: unknown): number {
 
 if (process.argv[1] === fileURLToPath(import.meta.url) && process.env['NODE_TEST_CONTEXT'] === undefined) {
   const [count = '50000', seed = '1'] = process.argv.slice(2);
-  const result = fuzzRequests({ count: Number(count), seed: Number(seed) });
+  const result = await fuzzRequests({ count: Number(count), seed: Number(seed) });
   console.log({ seed: Number(seed), ...result, framesPerSecond: Math.round(result.frames / result.seconds) });
 }

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import * as records from '../../src/records/exports.ts';
 import { anyRecord, gzipCodecs, limits, normal } from './support.ts';
@@ -18,8 +18,8 @@ const kafkajsBatch = require('kafkajs/src/protocol/recordBatch/v0/index.js') as 
 };
 const kafkajsRecord = require('kafkajs/src/protocol/recordBatch/record/v0/index.js') as (record: unknown) => Encoder;
 
-test('records round-trip with and without compression', () => {
-  fc.assert(
+test('records round-trip with and without compression', async () => {
+  await fc.assert(
     fc.property(fc.array(anyRecord, { minLength: 1, maxLength: 20 }), fc.nat(2 ** 40), fc.boolean(), (sent, baseOffset, gzip) => {
       const codec = gzip ? records.codecGzip : records.codecNone;
       const bytes = records.encodeBatch({ records: sent, baseOffset, codec, leaderEpoch: 7 }, gzipCodecs);
@@ -41,7 +41,7 @@ test('records round-trip with and without compression', () => {
 test('kafkajs encodes the same batch to the same bytes', async () => {
   const sent = fc.array(anyRecord, { minLength: 1, maxLength: 8 });
   await fc.assert(
-    fc.asyncProperty(sent, fc.boolean(), fc.nat(100_000), async (list, transactional, producerId) => {
+    fc.property(sent, fc.boolean(), fc.nat(100_000), async (list, transactional, producerId) => {
       // Omit headers, because kafkajs cannot write null header values or keep duplicate header names in order.
       const plain = list.map((record) => ({ ...record, headers: [] }));
       const baseTimestamp = plain[0]?.timestamp ?? 0;

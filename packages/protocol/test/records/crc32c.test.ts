@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { crc32c, crc32cInJavaScript, installNativeCrc32c, nativeCrc32cThresholdBytes } from '../../src/crc32c.ts';
 
@@ -21,8 +21,8 @@ test('the checksums match the RFC 3720 test vectors', () => {
   assert.equal(crc32c(Buffer.alloc(0)), 0);
 });
 
-test('the checksum matches kafkajs, whether computed at once or incrementally', () => {
-  fc.assert(
+test('the checksum matches kafkajs, whether computed at once or incrementally', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400, size: 'max' }), fc.nat(), (bytes, seed) => {
       const expected = kafkajsCrc32c(Buffer.from(bytes)) >>> 0;
       assert.equal(crc32c(bytes), expected);

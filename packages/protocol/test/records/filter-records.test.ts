@@ -1,5 +1,5 @@
 /** Tests that setting a delete horizon during compaction preserves the retained records' timestamps. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as records from '../../src/records/exports.ts';
@@ -28,10 +28,10 @@ test('timestamps are preserved when tombstones are retained forever', () => {
   assert.deepEqual(timestampsAfter(sent, now + noLimit), { hasHorizon: true, timestamps: sent });
 });
 
-test('arbitrary timestamps are preserved for any delete horizon', () => {
+test('arbitrary timestamps are preserved for any delete horizon', async () => {
   const timestamp = fc.oneof(fc.integer({ min: -1, max: 4 * dayMs }), fc.maxSafeNat());
   const horizon = fc.oneof(fc.maxSafeNat(), fc.constantFrom(noLimit, noLimit + dayMs, 2 ** 63));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(timestamp, { minLength: 1, maxLength: 5 }), horizon, (sent, deleteHorizonMs) => {
       assert.deepEqual(timestampsAfter(sent, deleteHorizonMs).timestamps, sent);
     }),
@@ -39,9 +39,9 @@ test('arbitrary timestamps are preserved for any delete horizon', () => {
   );
 });
 
-test('any subset of the records is retained unchanged, with or without a new delete horizon', () => {
+test('any subset of the records is retained unchanged, with or without a new delete horizon', async () => {
   const record = fc.record({ isRetained: fc.boolean(), value: fc.option(fc.uint8Array({ maxLength: 70 })) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(record, { minLength: 1, maxLength: 12 }), (sent) => {
       const list = sent.map(({ value }, index) => ({ key: Buffer.from(`k${index}`), value, timestamp: dayMs + index }));
       const batch = records.encodeBatch({ records: list });

@@ -3,7 +3,7 @@
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { codecGzip, CorruptCompressedError, DecompressedTooLargeError, type Codecs } from '../../src/records/codecs.ts';
 import type { RecordToWrite } from '../../src/records/encode.ts';

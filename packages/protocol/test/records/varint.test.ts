@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { CorruptRecordError } from '../../src/records/record-errors.ts';
 import { readVarint, readVarlong, sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from '../../src/records/varint.ts';
@@ -29,8 +29,8 @@ test('known values encode to the expected bytes', () => {
   }
 });
 
-test('every 32-bit value round-trips with the predicted size', () => {
-  fc.assert(
+test('every 32-bit value round-trips with the predicted size', async () => {
+  await fc.assert(
     fc.property(fc.integer(), (value) => {
       const bytes = Buffer.from(written(writeVarint, value), 'hex');
       assert.equal(bytes.length, sizeOfVarint(value));
@@ -41,8 +41,8 @@ test('every 32-bit value round-trips with the predicted size', () => {
   );
 });
 
-test('every safe integer round-trips with the predicted size', () => {
-  fc.assert(
+test('every safe integer round-trips with the predicted size', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.maxSafeInteger(), fc.integer(), fc.integer({ min: -300, max: 300 })), (value) => {
       const bytes = Buffer.from(written(writeVarlong, value), 'hex');
       assert.equal(bytes.length, sizeOfVarlong(value));

@@ -1,7 +1,7 @@
 /**
  * Generates random drafts for any message schema, together with the body that each should decode to.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PlannedField, WireVersion } from '../../src/plan.ts';
 import { defaultOf, planStruct, wireVersion } from '../../src/plan.ts';
 import type { MessageSchema, ScalarKind, Shape, StructShape } from '../../src/schema.ts';

@@ -39,7 +39,7 @@ export function parsePattern(pattern: string): PatternNode | null {
   try {
     // The built-in RegExp is used only to check the syntax. It is never run on the whole pattern, because its backtracking can
     // take exponential time.
-    void new RegExp(strict, 'u');
+    new RegExp(strict, 'u').toString();
   } catch {
     return null;
   }

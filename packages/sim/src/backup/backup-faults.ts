@@ -19,7 +19,9 @@ export interface BackupContext {
 export const backupFaults: Readonly<Record<string, (context: BackupContext) => Promise<void>>> = {
   'crash a broker': ({ stage }) => crash(stage, anyNode(stage)),
   'crash the backup leader': ({ stage }) => crash(stage, stage.node(1)),
-  'crash all brokers': async ({ stage }) => void (await Promise.all(stage.nodes.map((node) => crash(stage, node)))),
+  'crash all brokers': async ({ stage }) => {
+    await Promise.all(stage.nodes.map((node) => crash(stage, node)));
+  },
   'isolate a broker': ({ stage }) => isolate(stage, anyNode(stage)),
 
   // Pauses the broker that leads the backup until it is replaced. It then resumes in the middle of a backup round or a garbage

@@ -24,7 +24,9 @@ export interface FaultContext {
 
 export const tierFaults: Readonly<Record<string, (context: FaultContext) => Promise<void>>> = {
   'crash a leader': async ({ stage }) => crash(stage, await leaderOf(stage, topic, stage.prng.below(2))),
-  'crash all brokers': async ({ stage }) => void (await Promise.all(stage.nodes.map((node) => crash(stage, node)))),
+  'crash all brokers': async ({ stage }) => {
+    await Promise.all(stage.nodes.map((node) => crash(stage, node)));
+  },
 
   // The isolated leader can still reach the object store, so it keeps uploading at the same time as its successor.
   'isolate a leader': async ({ stage }) => isolate(stage, await leaderOf(stage, topic, stage.prng.below(2))),

@@ -117,9 +117,7 @@ export class World {
 
 /** Formats a broker's JSON log line for the trace, without its time and node id. */
 function traceLineOf(line: string): string {
-  const { level, time, nodeId, msg, ...fields } = JSON.parse(line) as Record<string, unknown>;
-  void time;
-  void nodeId;
+  const { level, time: _time, nodeId: _nodeId, msg, ...fields } = JSON.parse(line) as Record<string, unknown>;
   const rest = Object.keys(fields).length === 0 ? '' : ` ${JSON.stringify(fields)}`;
   return `${String(level)}: ${String(msg)}${rest}`;
 }

@@ -145,7 +145,9 @@ export class ListenerGuard {
         if (isAgain) this.counts.refusedAgain++;
         this.#recordFailure({ client, mechanism, user, tokenSubject }, reason);
       },
-      onExpired: () => void this.counts.expired++,
+      onExpired: () => {
+        this.counts.expired++;
+      },
     };
   }
 

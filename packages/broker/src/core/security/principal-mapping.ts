@@ -48,7 +48,7 @@ function parseRules(text: string): MappingRule[] {
 
 function expectExpression(pattern: string): void {
   try {
-    void new RegExp(pattern);
+    new RegExp(pattern).toString();
   } catch (cause) {
     throw new RangeError(`"${pattern}" is not a valid regular expression`, { cause });
   }

@@ -27,7 +27,9 @@ const keepAliveInitialDelayMs = 30_000;
 /** Rejects with the system's error (EADDRINUSE, EACCES, …). */
 export async function listenOnTcp(options: TcpListenOptions): Promise<TcpListener> {
   const servers: Server[] = [];
-  const close = async (): Promise<void> => void (await Promise.all(servers.map(closed)));
+  const close = async (): Promise<void> => {
+    await Promise.all(servers.map(closed));
+  };
   const addresses = await addressesOf(options.host);
   let { port } = options;
   for (const host of addresses) {

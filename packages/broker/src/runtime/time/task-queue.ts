@@ -10,7 +10,9 @@ export class TaskQueue {
 
   run<T>(task: () => Promise<T>): Promise<T> {
     const result = this.#last === null ? task() : this.#last.then(task);
-    const onDone = (): void => void (this.#last === last && (this.#last = null));
+    const onDone = (): void => {
+      if (this.#last === last) this.#last = null;
+    };
     const last: Promise<unknown> = result.then(onDone, onDone);
     this.#last = last;
     return result;

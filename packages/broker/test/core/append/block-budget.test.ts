@@ -16,7 +16,7 @@ import {
   validateBatches,
   type CodecId,
 } from '@jackdaw/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { AppendQueues, AppendWork } from '../../../src/core/append/append-work.ts';
 import { systemPlatform } from '../../../src/runtime/platform/system-platform.ts';
@@ -100,7 +100,7 @@ test('a full batch of the smallest records is accepted with a flush or a new str
   }
 });
 
-test('gzip is decoded as by gunzipSync, for any members, trailing bytes and truncation', () => {
+test('gzip is decoded as by gunzipSync, for any members, trailing bytes and truncation', async () => {
   const member = fc
     .tuple(fc.uint8Array({ maxLength: 300 }), fc.nat(200), fc.nat(9), fc.nat(4), fc.integer({ min: 1, max: 9 }))
     .map(([bytes, count, level, strategy, memLevel]) => gzipSync(repeat(bytes, count), { level, strategy, memLevel }));
@@ -123,7 +123,7 @@ test('gzip is decoded as by gunzipSync, for any members, trailing bytes and trun
       assert.deepEqual(nodeCodecs.decompress(codecGzip, input, expected.length), expected);
     },
   );
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 test('a failed allocation is MESSAGE_TOO_LARGE', (context) => {

@@ -213,7 +213,9 @@ test('queued requests are dropped when the broker closes the connection', async 
 test('a close listener is called once, even if added after the close', async (context) => {
   const { connection, client } = await connected(context);
   let calls = 0;
-  const listener = (): void => void calls++;
+  const listener = (): void => {
+    calls++;
+  };
   connection.addCloseListener(listener);
   client.destroy();
   await until('the connection is closed', () => connection.isClosed);

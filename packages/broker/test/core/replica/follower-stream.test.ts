@@ -56,7 +56,9 @@ class FakePartition {
 
   holdWrites(): () => void {
     this.holds++;
-    return () => void this.holds--;
+    return () => {
+      this.holds--;
+    };
   }
 
   append(records: number): void {

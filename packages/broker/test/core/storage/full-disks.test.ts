@@ -35,7 +35,14 @@ function watchedDirectory(freeBytes: number) {
     rejectedWrites: 0,
     usableSpace: (): DiskSpace => ({ freeBytes: disk.freeBytes, totalBytes: 2 ** 40 }),
   };
-  const disks = new FullDisks({ warn: () => void disk.warnings++ }, () => undefined);
+  const disks = new FullDisks(
+    {
+      warn: () => {
+        disk.warnings++;
+      },
+    },
+    () => undefined,
+  );
   const check = (isSuspect = false) => disks.check([{ path: '/data', space: disk } as unknown as LogDirectory], isSuspect);
   return { disk, check };
 }

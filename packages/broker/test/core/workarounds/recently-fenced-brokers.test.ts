@@ -20,7 +20,9 @@ function connectionOf(clientSoftware: string) {
     clientSoftware,
     apiVersionsVersion: 3 as number | null,
     closes: 0,
-    closeGracefully: (): void => void connection.closes++,
+    closeGracefully: (): void => {
+      connection.closes++;
+    },
     addCloseListener: (): void => undefined,
   };
   return connection;

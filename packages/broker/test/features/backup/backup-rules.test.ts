@@ -221,7 +221,11 @@ test('closing the store ends the retries and their backoff, so that a command ca
   const setTimer = (): { cancel: () => void } => {
     pendingTimers++;
     backoffs.dispatchEvent(new Event('start'));
-    return { cancel: () => void pendingTimers-- };
+    return {
+      cancel: () => {
+        pendingTimers--;
+      },
+    };
   };
   const scheduler = { ...systemPlatform.scheduler, setTimer };
   const folder = new BackupFolder({ store, clock: systemPlatform.clock, scheduler, attempts: 9 }, 'ab');

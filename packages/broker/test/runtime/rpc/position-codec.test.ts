@@ -4,7 +4,7 @@ import type { Buffer } from 'node:buffer';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { loadSync } from '@grpc/proto-loader';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodePositions, encodePositions } from '../../../src/runtime/rpc/position-codec.ts';
 import { rpcMethods } from '../../../src/runtime/rpc/services.ts';
 import type { FollowerMessage } from '../../../src/runtime/rpc/messages.ts';
@@ -30,8 +30,8 @@ const position = fc.record(
   { noNullPrototype: true },
 );
 
-test('positions encode and decode the same as with the protobuf library', () => {
-  fc.assert(
+test('positions encode and decode the same as with the protobuf library', async () => {
+  await fc.assert(
     fc.property(fc.array(position, { minLength: 1, maxLength: 5 }), (positions) => {
       const bytes = encodePositions({ open: [], positions, close: [] });
       assert.ok(bytes !== null);
@@ -57,8 +57,8 @@ test('a message with fields other than positions falls back to the library', () 
   }
 });
 
-test('F14: corrupt positions are decoded as the library would, or left to the library', () => {
-  fc.assert(
+test('F14: corrupt positions are decoded as the library would, or left to the library', async () => {
+  await fc.assert(
     fc.property(fc.array(position, { minLength: 1, maxLength: 3 }), fc.nat(), fc.nat(255), (positions, at, value) => {
       const bytes = encodePositions({ positions });
       assert.ok(bytes !== null);

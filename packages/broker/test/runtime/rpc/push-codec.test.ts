@@ -4,7 +4,7 @@ import { Buffer } from 'node:buffer';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { loadSync } from '@grpc/proto-loader';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodePush, encodePush, PushDecodeError, type PartitionPush } from '../../../src/runtime/rpc/push-codec.ts';
 
 const protos = fileURLToPath(new URL('../../../../../../protos/', import.meta.url));
@@ -42,9 +42,9 @@ const partition = fc.record(
   { noNullPrototype: true },
 );
 
-test('a push encodes and decodes the same as with the protobuf library', () => {
+test('a push encodes and decodes the same as with the protobuf library', async () => {
   const codec = reference();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(partition, { maxLength: 5 }), (partitions: PartitionPush[]) => {
       const asMessage = {
         partitions: partitions.map((one) => ({
@@ -70,8 +70,8 @@ function withoutEmpty(push: PartitionPush): PartitionPush {
   return { ...push, batches: push.batches.filter(({ length }) => length > 0) };
 }
 
-test('F14: a corrupt push decodes or throws PushDecodeError, and never reads past its end', () => {
-  fc.assert(
+test('F14: a corrupt push decodes or throws PushDecodeError, and never reads past its end', async () => {
+  await fc.assert(
     fc.property(fc.array(partition, { minLength: 1, maxLength: 3 }), fc.nat(), fc.nat(255), (partitions, at, value) => {
       const bytes = encodePush(partitions);
       if (bytes.length === 0) return;

@@ -1,7 +1,7 @@
 /** Tests the p99 estimate that paces reassignments, and its confidence interval. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RecentLatency } from '../../../src/runtime/time/recent-latency.ts';
 
 /** The relative width of one histogram bucket. */
@@ -28,8 +28,8 @@ test('the confidence interval contains p99 and narrows with more samples', () =>
   assert.ok(many.mostMs < 1.2 * many.ms && many.leastMs > many.ms / 1.2);
 });
 
-test('p99 lies within its confidence interval for any input', () => {
-  fc.assert(
+test('p99 lies within its confidence interval for any input', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.double({ min: 0.001, max: 1e6, noNaN: true }), { minLength: 200, maxLength: 400 }), (durations) => {
       const found = measured(durations);
       assert.ok(found !== null && found.leastMs <= found.ms && found.ms <= found.mostMs);

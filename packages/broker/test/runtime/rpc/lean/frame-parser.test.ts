@@ -13,7 +13,9 @@ function newParser(maxMessageBytes = 8 * mib) {
   const parser = new FrameParser(
     {
       onMessage: (bytes) => void seen.messages.push(Buffer.from(bytes)),
-      onControlFrame: () => void seen.pings++,
+      onControlFrame: () => {
+        seen.pings++;
+      },
       onDataFrameEnd: (payloadBytes) => void (seen.dataBytes += payloadBytes),
     },
     maxMessageBytes,

@@ -61,7 +61,10 @@ function follow(context: TestContext, address: string, options: FollowerOptions 
   const channel = createGrpcNetwork({ security, isReplicationLean }).channel(address, 'data');
   const events = new EventEmitter();
   const seen: string[] = [];
-  const note = (name: string, value?: unknown): void => void (seen.push(name) && events.emit(name, value));
+  const note = (name: string, value?: unknown): void => {
+    seen.push(name);
+    events.emit(name, value);
+  };
   const stream = channel.open(rpcMethods.fetch, headers, {
     onOpen: () => note('open'),
     onMessage: (push) => {
@@ -166,13 +169,22 @@ test('a stream outlasts its flow control window of 2 GiB, and the leader receive
     const fill = (): void => {
       for (let hasRoom = true; hasRoom && sent < count; sent++) hasRoom = stream.write(pushOf(batch));
     };
-    return { onMessage: fill, onDrain: () => void (++drains && fill()), onEnd: () => undefined };
+    return {
+      onMessage: fill,
+      onDrain: () => {
+        drains++;
+        fill();
+      },
+      onEnd: () => undefined,
+    };
   });
   const channel = createGrpcNetwork().channel(`127.0.0.1:${port}`, 'data');
   context.after(() => channel.close());
   let received = 0;
   await new Promise<void>((resolve, reject) => {
-    const onMessage = (): void => void (++received === count && resolve());
+    const onMessage = (): void => {
+      if (++received === count) resolve();
+    };
     channel.open(rpcMethods.fetch, {}, { onMessage, onEnd: ({ reason }) => reject(new Error(reason)) }).write({ positions });
   });
   assert.ok(drains > 0);
@@ -238,7 +250,12 @@ test('F2: a half-open stream ends on both sides, while an idle one stays open', 
   const idle = [follow(context, `127.0.0.1:${port}`), follow(context, `127.0.0.1:${stock.port}`)];
   await Promise.all(idle.map(({ events }) => once(events, 'open')));
   let isFrozen = false;
-  const frozen = follow(context, await startProxy(context, port, (chunk, to) => void (isFrozen || to.write(chunk))));
+  const frozen = follow(
+    context,
+    await startProxy(context, port, (chunk, to) => {
+      if (!isFrozen) to.write(chunk);
+    }),
+  );
   await once(frozen.events, 'open');
   isFrozen = true;
   const [followerEnd, [leaderEnd]] = await Promise.all([frozen.ended, once(atLeader, 'end') as Promise<[RpcEnd]>]);
