@@ -179,7 +179,7 @@ step "real volumes: btrfs" 12 with_mkfs program dist/test/disks/main.js --only b
 suite windows "Windows's file system rules, and Node.js for Windows under Wine" \
   test/windows packages/log/src/{disk,directories,system-files.ts} packages/cli/src/{dev,scripts}
 step "Windows: file system rules" 8 program dist/test/windows/main.js
-step "Windows: Node under Wine" 7 bash test/windows/wine.sh
+step "Windows: Node under Wine" 12 bash test/windows/wine.sh
 
 suite bench 'short runs that keep the benchmarks working' bench
 step "bench: micro and P1, short" 6 program dist/bench/main.js --quick

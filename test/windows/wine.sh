@@ -2,8 +2,8 @@
 # Tests Windows support under Wine: installs the package for Node.js for Windows and runs the steps in steps.ts on a development
 # cluster. Then it follows a tutorial with the batch files (tutorial.sh).
 #
-# Exit codes: 0 passed, 1 failed, 77 skipped (a line with "SKIPPED:" says why). As root, the script installs Wine with apt.
-# node.exe comes from the npm registry. Run `npm run build` first.
+# Exit codes: 0 passed, 1 failed, 77 skipped (a line with "SKIPPED:" says why). It needs root. Run `npm run build` first.
+# node.exe comes from the npm registry. It does not start under Debian 12's Wine 8, so the script caches Debian 13's Wine 10.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 major=$(node -p 'process.versions.node.split(".")[0]')
@@ -16,8 +16,6 @@ skip() {
 
 export WINEPREFIX=$work/prefix WINEARCH=win64 WINEDEBUG=-all,err+all
 export WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' DISPLAY=
-# Wine 8 reports a Windows version that Node.js does not support.
-export NODE_SKIP_PLATFORM_CHECK=1
 
 finish() {
   # `timeout` sends SIGTERM twice, and the second one would abort the cleanup.
@@ -29,15 +27,28 @@ finish() {
 trap finish EXIT
 
 [ "$(uname -m)" = x86_64 ] || skip "Wine runs programs for x64 on such machines only"
-wine=$(command -v wine64 || ls /usr/lib/wine/wine64 2> /dev/null || true)
-if [ -z "$wine" ]; then
-  [ "$(id -u)" = 0 ] && command -v apt-get > /dev/null || skip "there is no Wine, and this user cannot install it"
-  install=(apt-get install -y -qq --no-install-recommends wine64 wine)
-  "${install[@]}" > "$work/apt.log" 2>&1 || { apt-get update -qq && "${install[@]}"; } > "$work/apt.log" 2>&1 ||
-    skip "Wine cannot be installed: $(tail -n 1 "$work/apt.log")"
-  wine=$(command -v wine64 || ls /usr/lib/wine/wine64)
+[ "$(id -u)" = 0 ] && command -v apt-get > /dev/null || skip "installing and running Wine needs root on Debian or Ubuntu"
+debian=${XDG_CACHE_HOME:-$HOME/.cache}/jackdaw/wine-trixie
+if [ ! -d "$debian" ]; then
+  mkdir -p "$(dirname "$debian")"
+  rm -rf "$debian.partial"
+  {
+    command -v mmdebstrap || { apt-get update -qq && apt-get install -y -qq mmdebstrap debian-archive-keyring; } &&
+      mmdebstrap --variant=essential --include=wine64,wine trixie "$debian.partial"
+  } > "$work/apt.log" 2>&1 || skip "Wine cannot be installed: $(tail -n 1 "$work/apt.log")"
+  mv "$debian.partial" "$debian"
 fi
-PATH=$PATH:/usr/lib/wine
+# These wrappers run Wine with Debian 13's /usr, in a mount namespace of their own.
+mkdir "$work/bin"
+for name in wine64 wineserver; do
+  cat > "$work/bin/$name" << END
+#!/bin/sh
+exec unshare --mount sh -c 'mount --rbind "\$0" /usr && exec "\$@"' '$debian/usr' /usr/lib/wine/$name "\$@"
+END
+  chmod +x "$work/bin/$name"
+done
+PATH=$work/bin:$PATH
+wine=$work/bin/wine64
 # Disable address randomization, which child processes inherit. Debian's Wine has no preloader, so about once in a thousand starts
 # the heap overlaps Windows's shared user data, and Wine exits with code 1.
 fixed=(env)
