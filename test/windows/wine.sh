@@ -73,10 +73,13 @@ echo "ok    $package is installed for Node $version for Windows, under $("$wine"
 
 directory="users/Jürgen Müller"
 mkdir -p "$c/$directory"
-node "$root/dist/test/windows/main.js" "$c/$directory" "C:/$directory" "${fixed[@]}" "$wine" 'C:\node.exe' "$program"
+# The brokers use default ports, so each part gets a network of its own, and a Wine server that is in that network.
+unshare --net ip link set lo up 2> /dev/null || skip "the test needs a network namespace, and iproute2"
+wineserver -k || true
+wineserver -w
+unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
+  node "$root/dist/test/windows/main.js" "$c/$directory" "C:/$directory" "${fixed[@]}" "$wine" 'C:\node.exe' "$program"
 
-# The tutorial listens on port 9092 of all interfaces, so it gets a network of its own, and a Wine server that is in that network.
-unshare --map-root-user --net ip link set lo up 2> /dev/null || skip "the tutorial needs a network namespace, and iproute2"
 "${PYTHON:-python3}" -m pip install --quiet --target "$work/python" kafka-python 2> "$work/pip.log" ||
   skip "pip cannot fetch kafka-python: $(tail -n 1 "$work/pip.log")"
 wineserver -k || true
