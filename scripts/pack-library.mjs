@@ -48,9 +48,9 @@ try {
   if (library === 'queue') {
     const licenses = join(directory, 'packages/cli/dist/licenses.txt');
     mkdirSync(dirname(licenses), { recursive: true });
-    // esbuild starts each module with a comment that has its path. Zstandard is embedded as a binary, and has no such comment.
+    // esbuild starts each module with a comment that has its path.
     const modules = readFileSync(join(root, entry.default), 'utf8').match(/(?<=^\/\/ )node_modules\/.+/gm) ?? [];
-    const inputs = [...modules, 'node_modules/@bokuweb/zstd-wasm'].map((path) => join(root, path));
+    const inputs = modules.map((path) => join(root, path));
     writeFileSync(licenses, licensesOf(inputs, { hasProtoFiles: false }));
   }
   // Strip the links, because the pages that they point to are not in the package.

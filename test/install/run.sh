@@ -68,10 +68,8 @@ expect_missing_dependency_reported() {
   "$jackdaw" dev up --detach --brokers 1 --data-dir "$work/data" --port $((20000 + RANDOM % 500 * 20)) > /dev/null 2>&1
   { "$jackdaw" doctor -b 127.0.0.1:1 || true; } > "$work/doctor.log" 2>&1
   "$jackdaw" dev down --data-dir "$work/data" > /dev/null 2>&1
-  for name in @bokuweb/zstd-wasm @node-rs/crc32; do
-    grep -q "$name is missing" "$work/doctor.log"
-    grep -rq "$name is missing" "$work/data"
-  done
+  grep -q "@node-rs/crc32 is missing" "$work/doctor.log"
+  grep -rq "@node-rs/crc32 is missing" "$work/data"
   echo 'ok    missing dependencies are reported at startup and by doctor'
 }
 

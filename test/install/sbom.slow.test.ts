@@ -20,7 +20,7 @@ test('the SBOM lists Node.js, every package in the bundles and the runtime depen
   const bundle = readFileSync(`${root}packages/cli/dist/jackdaw.cjs`, 'latin1');
   const bundled = Array.from(bundle.matchAll(/^\/\/ \S*node_modules\/((?:@[\w.-]+\/)?[\w.-]+)\/\S+$/gm), ([, name = '']) => name);
   assert.ok(bundled.includes('ajv'));
-  const expected = [...bundled, 'preact', '@bokuweb/zstd-wasm', '@node-rs/crc32', '@node-rs/crc32-linux-x64-gnu'];
+  const expected = [...bundled, 'preact', '@node-rs/crc32', '@node-rs/crc32-linux-x64-gnu'];
   assert.deepEqual(
     expected.filter((name) => !names.has(name)),
     [],
@@ -33,9 +33,4 @@ test('the SBOM lists Node.js, every package in the bundles and the runtime depen
     sbom.dependencies.flatMap(({ dependsOn }) => dependsOn).filter((ref) => !refs.has(ref)),
     [],
   );
-});
-
-test('the notices have the license of the zstd library, whose package lacks it', () => {
-  const notices = readFileSync(`${root}packages/cli/dist/licenses.txt`, 'utf8');
-  assert.match(notices, /^@bokuweb\/zstd-wasm \d[^]*?contains Zstandard, which is under the BSD License/m);
 });

@@ -240,8 +240,6 @@ export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['pino', ['broker']],
   ['pino-pretty', ['broker']],
   ['prom-client', ['broker']],
-  ['@bokuweb/zstd-wasm', ['codecs']],
-  ['zstddec', ['codecs']],
   ['@node-rs/crc32', ['codecs']],
   ['@marcbachmann/cel-js', ['client']],
   ['csv-stringify', ['client']],

@@ -1,9 +1,9 @@
 /**
  * The Node implementation of `Codecs`, shared by the broker, the log, the CLI and the console.
  *
- * gzip and zstd use Node's zlib (zstd uses WebAssembly before Node 22.15). Snappy and LZ4 are implemented here, and decoded in
- * WebAssembly. Nothing is loaded or allocated until a batch needs it. The codecs are used to validate compressed batches, to
- * recompress for `compression.type`, in compaction, and to display records.
+ * gzip and zstd use Node's zlib. Snappy and LZ4 are implemented here, and decoded in WebAssembly. Nothing is loaded or allocated
+ * until a batch needs it. The codecs are used to validate compressed batches, to recompress for `compression.type`, in
+ * compaction, and to display records.
  */
 import {
   codecGzip,
@@ -22,7 +22,7 @@ import { compressGzip, decompressGzip } from './gzip.ts';
 import { compressLz4, decompressLz4, hasDependentBlocks } from './lz4-frame.ts';
 import { tooLargeIfOutOfMemory } from './out-of-memory.ts';
 import { compressSnappy, decompressSnappy } from './snappy.ts';
-import { compressZstd, decompressZstd, scanZstd } from './zstd.ts';
+import { compressZstd, decompressZstd, maxJavaZstdWindowBytes, scanZstd } from './zstd.ts';
 
 /** Synchronous, stateless codecs. The compression level is lowered for large inputs, and ignored for Snappy and LZ4. */
 export const nodeCodecs: Codecs = { compress, decompress, isReadableByAll };
@@ -73,8 +73,6 @@ function decompressWith(codec: CodecId, bytes: Uint8Array, maxBytes: number, cos
       return decompressZstd(bytes, maxBytes, cost);
   }
 }
-
-const maxJavaZstdWindowBytes = 128 * 1024 * 1024;
 
 /** Java clients reject LZ4 frames with dependent blocks, which some libraries write by default, and very large zstd windows. */
 function isReadableByAll(codec: CodecId, bytes: Uint8Array): boolean {

@@ -2,32 +2,13 @@
  * Runs Node's zlib one deflate block at a time, so that the caller can count the blocks.
  *
  * zlib stops at every block boundary in `Z_BLOCK` mode, but Node's public functions cannot resume from there. This file therefore
- * calls the native handle of a `Gunzip` stream, as `gunzipSync` does. The codec tests fail if a Node release changes that handle.
+ * calls the native handle of a `Gunzip` stream, as `gunzipSync` does.
  */
 import { constants, createGunzip } from 'node:zlib';
 
 import { codecGzip, CorruptCompressedError } from '@jackdaw/protocol';
 
-/** The undocumented members of a zlib stream that are used. */
-interface ZlibInternals {
-  readonly _handle: ZlibHandle;
-  /** The unused output space and the unread input after the last write, in bytes. */
-  readonly _writeState: Uint32Array;
-}
-
-interface ZlibHandle {
-  onerror: (message: string) => void;
-  writeSync(
-    flush: number,
-    input: Uint8Array,
-    inputStart: number,
-    inputBytes: number,
-    output: Uint8Array,
-    outputStart: number,
-    outputBytes: number,
-  ): void;
-  close(): void;
-}
+import type { ZlibHandle, ZlibInternals } from './zlib-internals.ts';
 
 export class GzipInflater {
   readonly #input: Uint8Array;

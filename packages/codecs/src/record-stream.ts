@@ -20,7 +20,7 @@ import { gzipChunks } from './gzip.ts';
 import { lz4Chunks } from './lz4-frame.ts';
 import { tooLargeIfOutOfMemory } from './out-of-memory.ts';
 import { snappyChunks } from './snappy.ts';
-import { zstdChunks } from './zstd-stream.ts';
+import { zstdChunks } from './zstd.ts';
 
 /** The Java producer counts a batch's uncompressed size in 32 bits. */
 const maxStreamedBytes = 2 ** 31 - 1;
@@ -31,7 +31,7 @@ const maxVarintBytes = 5;
  * unless the data is malformed, and may be empty, so that the caller can yield to the event loop. Iterating throws
  * `CorruptCompressedError`, `CorruptRecordError`, or `DecompressedTooLargeError` at a record above `maxRecordBytes`.
  */
-export async function streamRecords(batch: Uint8Array, maxRecordBytes: number): Promise<Iterable<Uint8Array>> {
+export function streamRecords(batch: Uint8Array, maxRecordBytes: number): Iterable<Uint8Array> {
   const codec = batchCodec(batch, 0) as CodecId;
   const stored = batch.subarray(batchHeaderBytes);
   switch (codec) {
@@ -44,7 +44,7 @@ export async function streamRecords(batch: Uint8Array, maxRecordBytes: number): 
     case codecLz4:
       return wholeRecords(codec, lz4Chunks(stored, maxRecordBytes), maxRecordBytes);
     case codecZstd:
-      return wholeRecords(codec, await zstdChunks(stored), maxRecordBytes);
+      return wholeRecords(codec, zstdChunks(stored, maxStreamedBytes), maxRecordBytes);
   }
 }
 

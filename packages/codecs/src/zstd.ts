@@ -1,17 +1,18 @@
 /**
- * The Zstandard codec (RFC 8878). It uses Node's zlib from 22.15 on, and WebAssembly otherwise.
+ * The Zstandard codec (RFC 8878). It uses the libzstd in `node:zlib`.
  *
  * The frame headers are scanned before decompression. A declared content size above the limit is rejected there, and the
  * blocks' maximum size bounds the output buffer.
  */
-import * as zlib from 'node:zlib';
+import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 
 import { errorMessageOf, isErrorObject } from '@jackdaw/base';
 import { codecZstd, CorruptCompressedError, DecompressedTooLargeError, type DecompressionCost } from '@jackdaw/protocol';
 
 import { BlockBudget } from './block-budget.ts';
+import { BoundedOutput } from './bounded-output.ts';
 import { isOutOfMemory } from './out-of-memory.ts';
-import { compressZstdByWasm, decompressZstdByWasm } from './zstd-wasm.ts';
+import { decodeZstdFrames } from './zstd-stream.ts';
 
 /** Kafka's default of `compression.zstd.level`. */
 const defaultLevel = 3;
@@ -20,38 +21,47 @@ const skippableMagic = 0x184d2a50;
 const maxBlockBytes = 131_072;
 /** Well above the usual compression ratio of JSON. */
 const expectedRatio = 8;
+/** libzstd's default limit, which Java clients use. */
+export const maxJavaZstdWindowBytes = 128 * 1024 * 1024;
 const minChunkBytes = 16 * 1024;
 const maxChunkBytes = 1024 * 1024;
-/** Key of the compression level in libzstd's parameters (ZSTD_c_compressionLevel). */
-const levelParameter = 100;
-
-/** The part of node:zlib that Node 20 does not have. */
-interface NativeZstd {
-  zstdCompressSync(bytes: Uint8Array, options: { params: Record<number, number> }): Buffer;
-  zstdDecompressSync(bytes: Uint8Array, options: { maxOutputLength: number; chunkSize: number }): Buffer;
-}
-
-const native = nativeZstd();
+/** Lifts the limit on the window. The output limit bounds the part of a window that is ever written. */
+const anyWindow = { [constants.ZSTD_d_windowLogMax]: 31 };
 
 export function compressZstd(bytes: Uint8Array, level = defaultLevel): Uint8Array {
-  if (native === undefined) return compressZstdByWasm(bytes, level);
-  return native.zstdCompressSync(bytes, { params: { [levelParameter]: level } });
+  return zstdCompressSync(bytes, { params: { [constants.ZSTD_c_compressionLevel]: level } });
 }
 
 export function decompressZstd(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Uint8Array {
-  const { bound, isOneFrame } = scanZstd(bytes, maxBytes, cost);
-  // Node's decoder stops after the first frame, but Kafka's Java client reads all of them.
-  if (native === undefined || !isOneFrame) return decompressZstdByWasm(bytes, { maxBytes, bound });
+  const { bound, isOneFrame, windowBytes } = scanZstd(bytes, maxBytes, cost);
+  // In early releases of Node.js 26, `zstdDecompressSync` stops after the first frame, but Java clients read all of them.
+  if (!isOneFrame || windowBytes > maxJavaZstdWindowBytes) return decompressInChunks(bytes, maxBytes);
   try {
     // Try to fit the output into one chunk, because Node makes an extra copy to join several.
     const chunkSize = Math.max(minChunkBytes, Math.min(bound + 1, maxBytes, expectedRatio * bytes.length, maxChunkBytes));
-    return native.zstdDecompressSync(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
+    return zstdDecompressSync(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
   } catch (error) {
     if (isOutOfMemory(error)) throw error;
     const isTooLarge = isErrorObject(error) && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
     if (isTooLarge) throw new DecompressedTooLargeError(codecZstd, maxBytes);
     throw new CorruptCompressedError(codecZstd, errorMessageOf(error), { cause: error });
   }
+}
+
+function decompressInChunks(bytes: Uint8Array, maxBytes: number): Uint8Array {
+  const output = new BoundedOutput(codecZstd, maxBytes, Math.min(expectedRatio * bytes.length, maxChunkBytes));
+  for (const chunk of decodeZstdFrames(bytes, anyWindow)) {
+    output.reserve(chunk.length);
+    output.bytes.set(chunk, output.length);
+    output.length += chunk.length;
+  }
+  return output.result();
+}
+
+/** Each chunk is valid until the next one is requested. `maxBytes` bounds only the declared size and the number of blocks. */
+export function* zstdChunks(bytes: Uint8Array, maxBytes: number): Generator<Uint8Array> {
+  scanZstd(bytes, maxBytes);
+  yield* decodeZstdFrames(bytes);
 }
 
 /** The result of scanning the frame headers. */
@@ -140,12 +150,6 @@ function readContentSize(view: DataView, position: number, sizeBytes: number): n
   if (sizeBytes === 2) return view.getUint16(position, true) + 256;
   if (sizeBytes === 4) return view.getUint32(position, true);
   return view.getUint32(position, true) + view.getUint32(position + 4, true) * 0x1_0000_0000;
-}
-
-function nativeZstd(): NativeZstd | undefined {
-  const candidate: Partial<NativeZstd> = zlib;
-  if (candidate.zstdCompressSync === undefined || candidate.zstdDecompressSync === undefined) return undefined;
-  return candidate as NativeZstd;
 }
 
 function corrupt(detail: string): never {

@@ -17,8 +17,6 @@ import {
 import * as fc from 'fast-check';
 
 import { nodeCodecs } from '../src/codecs.ts';
-import { compressZstdByWasm, decompressZstdByWasm } from '../src/zstd-wasm.ts';
-import { scanZstd } from '../src/zstd.ts';
 import { large, small, vectors } from './vectors.ts';
 
 type Packing = Exclude<CodecName, 'none'>;
@@ -103,26 +101,49 @@ test('an lz4 frame with a wrong descriptor checksum is rejected', () => {
   assert.throws(() => inflate('lz4', frame, small.length), CorruptCompressedError);
 });
 
-test('the WebAssembly zstd codec accepts and rejects the same input as the native one', () => {
-  for (const vector of vectors.filter((candidate) => candidate.codec === 'zstd')) {
-    const content = vector.content === 'small' ? small : large;
-    const bytes = Buffer.from(vector.hex, 'hex');
-    const { bound } = scanZstd(bytes, content.length);
-    assert.deepEqual(decompressZstdByWasm(bytes, { maxBytes: content.length, bound }), content);
-  }
-  const packed = compressZstdByWasm(large, 9);
-  assert.deepEqual(Buffer.from(inflate('zstd', packed, large.length)), large);
-  assert.throws(() => decompressZstdByWasm(packed, { maxBytes: 1_000, bound: large.length }), DecompressedTooLargeError);
+test('zstd input may have any sequence of frames and skippable frames', async () => {
+  const skippable = fc.nat(20_000).map((size) => {
+    const frame = Buffer.alloc(8 + size);
+    frame.writeUInt32LE(0x184d2a50);
+    frame.writeUInt32LE(size, 4);
+    return { frame, content: Buffer.alloc(0) };
+  });
+  // Some of these sizes end a frame exactly where a chunk of the decoder ends.
+  const compressed = fc.oneof(fc.constantFrom(0, 131_072, 262_144), fc.nat(300_000)).map((size) => {
+    const content = Buffer.alloc(size, large);
+    return { frame: nodeCodecs.compress(4, content), content };
+  });
+  await fc.assert(
+    fc.property(fc.array(fc.oneof(skippable, compressed), { minLength: 2, maxLength: 5 }), (parts) => {
+      const bytes = Buffer.concat(parts.map(({ frame }) => frame));
+      const expected = Buffer.concat(parts.map(({ content }) => content));
+      assert.ok(expected.equals(inflate('zstd', bytes, expected.length)));
+      assert.throws(() => inflate('zstd', bytes.subarray(0, -1), expected.length), CorruptCompressedError);
+    }),
+  );
 });
 
-test('a very large output of the WebAssembly zstd codec is not copied, and later batches leave it intact', () => {
-  const content = Buffer.alloc(65 * megabyte, 'abc');
-  const limits = { maxBytes: content.length, bound: content.length };
-  const packed = compressZstdByWasm(content, 1);
-  const output = decompressZstdByWasm(packed, limits);
-  assert.ok(output.byteOffset > 0 && output.buffer.byteLength < 70 * megabyte, "it is a view of the decoder's memory");
-  decompressZstdByWasm(compressZstdByWasm(large, 1), limits);
-  assert.ok(output.equals(content));
+test('a zstd frame is read wherever it starts in a step of the decoder', () => {
+  const frame = nodeCodecs.compress(4, small);
+  for (let start = 16_370; start <= 16_390; start++) {
+    const padding = Buffer.alloc(start - frame.length);
+    padding.writeUInt32LE(0x184d2a50);
+    padding.writeUInt32LE(padding.length - 8, 4);
+    assert.ok(Buffer.concat([small, small]).equals(inflate('zstd', Buffer.concat([frame, padding, frame]), megabyte)));
+  }
+});
+
+test('a later zstd frame is rejected if it is corrupt or exceeds the limit', () => {
+  const first = nodeCodecs.compress(4, small);
+  const corrupt = Buffer.from('28b52ffd' + '0058' + '1d0000' + 'ffffff', 'hex');
+  assert.throws(() => inflate('zstd', Buffer.concat([first, corrupt]), megabyte), CorruptCompressedError);
+  assert.throws(() => inflate('zstd', Buffer.concat([first, bombs.zstd()]), megabyte), DecompressedTooLargeError);
+});
+
+test('a zstd frame whose window is too large for Java clients is decoded', () => {
+  // One run-length block of a single byte, in a window of 256 MiB.
+  const frame = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 18 << 3, 0x0b, 0, 0, 7]);
+  assert.deepEqual([...inflate('zstd', frame, megabyte)], [7]);
 });
 
 test('a zstd frame whose header declares more than the limit is rejected', () => {

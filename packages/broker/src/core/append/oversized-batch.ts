@@ -46,7 +46,7 @@ async function check(
     isCompacted: config.isCompacting,
   });
   try {
-    for (const part of await streamRecords(records.subarray(0, header.sizeInBytes), maxDecompressedBytes)) {
+    for (const part of streamRecords(records.subarray(0, header.sizeInBytes), maxDecompressedBytes)) {
       const rejection = batchCheck.add(part);
       if (rejection !== null) return rejection;
       work.addCost(part.length + 1);

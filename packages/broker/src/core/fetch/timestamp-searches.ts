@@ -58,7 +58,7 @@ export class TimestampSearches {
   async #searchLargeBatch({ unsearched, ...first }: TimestampOffset, slices: Slices): Promise<TimestampOffset> {
     if (unsearched === undefined) return first;
     try {
-      for (const records of await streamRecords(unsearched.batch, this.#options.maxRecordBytes())) {
+      for (const records of streamRecords(unsearched.batch, this.#options.maxRecordBytes())) {
         const found = firstMatchIn(unsearched.batch, records, unsearched.matches);
         if (found !== null) return found;
         if (slices.isOver) await new Promise<void>(slices.next);
