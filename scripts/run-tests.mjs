@@ -1,4 +1,4 @@
-// `npm test`: runs the compiled tests with node:test. Node 20 has no glob patterns for --test, so this script finds the files.
+// `npm test`: runs the compiled tests with node:test.
 //
 //   npm test                  every test file except the slow ones, which are named *.slow.test.ts
 //   npm test -- --slow        only the slow ones

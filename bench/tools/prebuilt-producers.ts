@@ -6,7 +6,6 @@
  * leader's partitions. Nothing is retried: an error or an unexpected offset fails the run.
  */
 import { randomBytes } from 'node:crypto';
-import { grouped } from '@jackdaw/base';
 import { KafkaError, listOffsets, type Cluster, type Connection, type TopicMetadata } from '@jackdaw/client';
 import { installNodeRsCrc32c } from '@jackdaw/codecs';
 import { apis, batchHeaderBytes, encodeBatch, ErrorCode, errorName, patchCrc } from '@jackdaw/protocol';
@@ -111,7 +110,7 @@ export class PrebuiltProducers {
     const timestamp = Date.now();
     const records = Array.from({ length: recordsPerBatch }, () => ({ key: null, value: randomBytes(recordBytes), timestamp }));
     const batch = encodeBatch({ records, ...identity });
-    for (const [leaderId, partitions] of grouped(this.#topic.partitions, (partition) => partition.leaderId)) {
+    for (const [leaderId, partitions] of Map.groupBy(this.#topic.partitions, (partition) => partition.leaderId)) {
       const requests = Array.from({ length: requestsInFlight }, () =>
         partitions.map(({ partition }) => ({ index: partition, records: Buffer.from(batch) })),
       );

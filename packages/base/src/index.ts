@@ -29,7 +29,6 @@ export {
   type RaftIndex,
   type Term,
 } from './ids.ts';
-export { grouped } from './grouped.ts';
 export { endOfJsonScalar, endOfJsonToken, isJsonSpace, JsonByte, jsonSyntaxBytes, skipJsonSpace } from './json-tokens.ts';
 export { formatAmount, scaledToMemory, type Limit, type LimitUnit } from './limits/limit.ts';
 export { Limits, type LimitsOptions, type LimitUsage } from './limits/limits.ts';

@@ -7,17 +7,15 @@ const mebibyte = 1024 * 1024;
 
 /**
  * Replaces this process with one that has those settings, if that is needed and possible. The process id stays the same.
- * `process.execve` exists from Node 22.15, except on Windows.
  */
 function fitHeapLimit() {
   const hasHeapFlag = process.execArgv.some((flag) => heapFlag.test(flag));
   const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
   const flags = hasHeapFlag ? [] : heapFlagsFor(memoryBytes);
   const variables = allocatorVariablesFor(memoryBytes);
-  const execve = /** @type {{ execve?: (file: string, args: string[], env: NodeJS.ProcessEnv) => never }} */ (process).execve;
-  if (execve !== undefined && (flags.length > 0 || variables !== null) && canReplaceProcess()) {
+  if ((flags.length > 0 || variables !== null) && canReplaceProcess()) {
     const args = [process.argv0, ...process.execArgv, ...flags, ...process.argv.slice(1)];
-    execve(process.execPath, args, { ...process.env, ...variables });
+    process.execve?.(process.execPath, args, { ...process.env, ...variables });
   }
   // The heap has its size by now. The flag would also override the limits of worker threads, and invalidate the code cache.
   if (hasHeapFlag) setFlagsFromString('--max-old-space-size=0');
@@ -42,7 +40,7 @@ function allocatorVariablesFor(memoryBytes) {
   return isNeeded && process.env.MALLOC_MMAP_THRESHOLD_ === undefined ? { MALLOC_MMAP_THRESHOLD_: '131072' } : null;
 }
 
-/** The new process inherits only the standard streams. */
+/** Windows has no `execve`. Elsewhere, the new process inherits only the standard streams. */
 function canReplaceProcess() {
   if (process.platform === 'win32' || process.channel !== undefined) return false;
   return !process.argv.some((argument) => /\/(dev|proc\/\w+)\/fd\//.test(argument));

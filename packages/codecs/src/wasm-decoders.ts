@@ -35,8 +35,8 @@ const windowStart = inputStart + maxBlockBytes + marginBytes;
 const pages = Math.ceil((windowStart + windowBytes + marginBytes) / pageBytes);
 
 /**
- * Returns null if this process cannot run the module. It needs vector instructions (SSE4.1 on x64), and older versions of Node.js
- * reserve 10 GiB of address space for any WebAssembly memory, which `ulimit -v` may forbid. `--jitless` removes WebAssembly.
+ * Returns null if this process cannot run the module. It needs vector instructions (SSE4.1 on x64), and `--jitless` removes
+ * WebAssembly.
  */
 export function createWasmDecoders(): BlockDecoders | null {
   try {

@@ -87,8 +87,7 @@ export function holdFile(path: string, timeoutMs = 0): HeldFile | 'taken' | null
   }
 }
 
-// Removal helpers that use only `unlink` and `rmdir`. On Windows with Node 24 up to 24.13, `fs.rm` and `fs.rmSync` do nothing
-// or crash if the path has a non-ASCII character, as many home directories do (nodejs/node#61067).
+// These use only `unlink` and `rmdir`, whose error codes on Windows the retries above rely on.
 
 /** Removes a file. Succeeds if it does not exist. */
 export function removeFile(path: string): void {

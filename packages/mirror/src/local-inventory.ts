@@ -1,7 +1,7 @@
 /**
  * Reads this cluster's side of a verification with the caller's own client, and therefore with the caller's ACLs.
  */
-import { errorMessageOf, grouped } from '@jackdaw/base';
+import { errorMessageOf } from '@jackdaw/base';
 import { describeConfigs, KafkaError, listGroups, listOffsets, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { isPromoted, type Copy } from './compare-topics.ts';
@@ -37,7 +37,7 @@ async function startOffsets(cluster: Cluster, copies: readonly Copy[]): Promise<
     return Array.from({ length }, (_, partition) => ({ topic: copy.topic, partition, at: 'earliest' as const }));
   });
   try {
-    const byTopic = grouped(await listOffsets(cluster, queries, { deadlineMs: offsetsDeadlineMs }), ({ topic }) => topic);
+    const byTopic = Map.groupBy(await listOffsets(cluster, queries, { deadlineMs: offsetsDeadlineMs }), ({ topic }) => topic);
     return new Map(Array.from(byTopic, ([topic, found]) => [topic, found.map(({ offset }) => offset)]));
   } catch (error) {
     if (copies.length <= 1) return new Map(copies.map(({ topic }) => [topic, unreadable(error)]));

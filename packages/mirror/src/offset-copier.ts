@@ -3,7 +3,7 @@
  * cannot overwrite newer offsets. A streams group's offsets are stored as those of an empty classic group, which Kafka Streams
  * takes over when it joins.
  */
-import { errorMessageOf, rethrowIfAssertion, grouped, type Clock } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion, type Clock } from '@jackdaw/base';
 import {
   fetchOffsets,
   isRetriable,
@@ -87,7 +87,7 @@ export class OffsetCopier {
       groups.length === 0 ? [] : [...(await target.progressOf(copies)).values()].flatMap((one) => one.partitions);
     const round: Round = {
       ...context,
-      copies: grouped(groups.length === 0 ? [] : await withoutRecreated(source, copies), ({ sourceTopic }) => sourceTopic),
+      copies: Map.groupBy(groups.length === 0 ? [] : await withoutRecreated(source, copies), ({ sourceTopic }) => sourceTopic),
       progress: new Map(partitions.map((one) => [partitionKey(one.topic, one.partition), one])),
       isLast,
     };

@@ -8,7 +8,7 @@
  * 3. The group offsets are copied once more, and the topics become writable. A forced promotion skips the offsets, because it
  *    must not depend on the source.
  */
-import { errorMessageOf, rethrowIfAssertion, grouped, type Clock } from '@jackdaw/base';
+import { errorMessageOf, rethrowIfAssertion, type Clock } from '@jackdaw/base';
 import { promotionObstacle, type MirrorProblem, type MirrorTopicStatus } from '@jackdaw/client';
 import type { MirrorDefinition } from './definition.ts';
 import type { OffsetCopier } from './offset-copier.ts';
@@ -65,7 +65,7 @@ export class Promoter {
 
   async #advanceWithSource(copies: readonly TopicCopy[], progress: Progress): Promise<void> {
     const finished = finishedAmong(copies, 'finishing', progress);
-    const draining = grouped(
+    const draining = Map.groupBy(
       copies.filter(({ state }) => state === 'draining'),
       ({ promotionId }) => promotionId,
     );

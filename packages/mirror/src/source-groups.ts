@@ -1,7 +1,7 @@
 /**
  * Lists the source's groups that a mirror selects, with their offsets in the mirrored and promoted topics.
  */
-import { abridged, expectDefined, grouped } from '@jackdaw/base';
+import { abridged, expectDefined } from '@jackdaw/base';
 import {
   describeConfigs,
   fetchOffsets,
@@ -25,7 +25,7 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
   const { groups, types, unselectedCount, coverage } = await listSelectedGroups(source, selection);
   if (coverage.kind === 'incomplete') throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coverage.reason);
   const selected = new Map(groups.map((group) => [group.groupId, group]));
-  const copies = grouped(
+  const copies = Map.groupBy(
     context.copies.filter(({ name }) => requested?.has(name) ?? true),
     ({ sourceTopic }) => sourceTopic,
   );

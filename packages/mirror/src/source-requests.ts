@@ -1,7 +1,6 @@
 /**
  * Builds the requests with which `Copier` reads from the source cluster, and interprets their errors.
  */
-import { grouped } from '@jackdaw/base';
 import { isRetriable, KafkaError, type Cluster, type TopicMetadata } from '@jackdaw/client';
 import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
 import type { PartitionCopy } from './partition-copy.ts';
@@ -12,7 +11,7 @@ export type FindCopy = (
 ) => PartitionCopy | undefined;
 
 export function requestOf(cluster: Cluster, copies: readonly PartitionCopy[], partitionMaxBytes: number) {
-  const byTopic = grouped(copies, ({ partition: { sourceTopic } }) => sourceTopic);
+  const byTopic = Map.groupBy(copies, ({ partition: { sourceTopic } }) => sourceTopic);
   const topics = Array.from(byTopic, ([topic, ofTopic]) => ({
     topic,
     topicId: cluster.cachedTopic(topic)?.topicId ?? zeroUuid,

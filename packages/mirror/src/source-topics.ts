@@ -1,7 +1,7 @@
 /**
  * Lists the source topics that a mirror selects or has copied, with their effective configs and offsets.
  */
-import { expectDefined, grouped, pushAll } from '@jackdaw/base';
+import { expectDefined, pushAll } from '@jackdaw/base';
 import {
   describeConfigs,
   eachFetchedBatch,
@@ -44,7 +44,7 @@ const tailsAtOnce = 16;
 
 export async function describeSourceTopics(context: InventoryContext): Promise<InventoryPage> {
   const { requested, definition } = context;
-  const copies = grouped(
+  const copies = Map.groupBy(
     context.copies.filter(({ name }) => requested?.has(name) ?? true),
     ({ sourceTopic }) => sourceTopic,
   );

@@ -2,7 +2,6 @@
  * Creates a local topic for each selected source topic, and keeps its partition count and configs in step with the source. Every
  * selected topic that has no copy is reported as a problem.
  */
-import { grouped } from '@jackdaw/base';
 import { describeConfigs, type Cluster, type DescribedConfigs, type TopicMetadata } from '@jackdaw/client';
 import { ErrorCode, errorName, queueKindOf, queueRoleKey, zeroUuid } from '@jackdaw/protocol';
 import type { MirrorDefinition } from './definition.ts';
@@ -38,7 +37,7 @@ export async function syncTopics(
 ): Promise<void> {
   const { target, definition } = context;
   await reportUnlisted(context, new Set(all.map(({ name }) => name)));
-  const copies = grouped(target.copiesOf(definition.name), ({ sourceTopic }) => sourceTopic);
+  const copies = Map.groupBy(target.copiesOf(definition.name), ({ sourceTopic }) => sourceTopic);
   const topics = all.filter(({ name, isInternal }) => copies.has(name) || (!isInternal && isSelected(name, definition.topics)));
   const unsupported = new Set<string>();
   for (let start = 0; start < topics.length && !context.signal.aborted; start += maxTopicsAtOnce) {
@@ -57,7 +56,7 @@ export async function syncTopics(
 
 /** Syncs only these copies, as the last step before they are promoted. */
 export async function syncCopies(context: SyncContext, copies: readonly TopicCopy[]): Promise<void> {
-  const bySource = grouped(copies, ({ sourceTopic }) => sourceTopic);
+  const bySource = Map.groupBy(copies, ({ sourceTopic }) => sourceTopic);
   for await (const topics of metadataPages(context.source, [...bySource.keys()])) {
     for (const one of await describeSettings(context, topics)) {
       for (const copy of bySource.get(one.topic.name) ?? []) await updateCopy(context, copy, one);

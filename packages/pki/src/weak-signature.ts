@@ -1,4 +1,4 @@
-/** Detects certificates that are signed with SHA-1 or an older digest. Node.js 20 does not expose the signature algorithm. */
+/** Detects certificates that are signed with SHA-1 or an older digest. */
 import type { X509Certificate } from 'node:crypto';
 import { oidText, partsOf, readValue } from './der.ts';
 
@@ -21,6 +21,7 @@ const sha1 = '1.3.14.3.2.26';
  */
 export function hasWeakSignature(certificate: X509Certificate): boolean {
   if (certificate.subject === certificate.issuer) return false;
+  // `signatureAlgorithmOid` is not enough, because it omits the parameters.
   const [, signatureAlgorithm] = partsOf(readValue(certificate.raw));
   const [algorithm, params] = partsOf(signatureAlgorithm);
   if (oidText(algorithm) !== rsaPss) return weakAlgorithms.has(oidText(algorithm));

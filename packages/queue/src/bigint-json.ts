@@ -1,23 +1,13 @@
-/**
- * JSON with exact integers. Node.js 20 can neither read a number's source text nor write a bigint, so such an integer passes
- * through `JSON.parse` and `JSON.stringify` as a string that begins with a random tag.
- */
-import { randomUUID } from 'node:crypto';
-import { jsonTokensOf } from '@jackdaw/base/json-text';
+/** JSON with exact integers. */
 
-/** Every integer of up to 15 digits is exact as a number. */
-const longInteger = /(?:^|[\s:,[])-?\d{16}/;
+/** Every integer of up to 15 digits is exact as a number. This may also match inside a string. */
+const longIntegers = /(?<=^|[\s:,[])-?\d{16,}/g;
 
 /** Like `JSON.parse`, but an integer that would print differently as a number becomes a bigint. */
 export function parseJson(text: string): unknown {
-  if (!longInteger.test(text)) return JSON.parse(text);
-  const tokens = jsonTokensOf(text);
-  if (!tokens.some(needsBigint)) return JSON.parse(text);
-  const tag = randomUUID();
-  const tagged = tokens.map((token) => (needsBigint(token) ? `"${tag}${token}"` : token)).join('');
-  return JSON.parse(tagged, (_key, value: unknown) =>
-    typeof value === 'string' && value.startsWith(tag) ? BigInt(value.slice(tag.length)) : value,
-  );
+  // A reviver makes parsing several times slower.
+  if (text.match(longIntegers)?.some(needsBigint) !== true) return JSON.parse(text);
+  return JSON.parse(text, (_key, value: unknown, { source = '' }) => (needsBigint(source) ? BigInt(source) : value));
 }
 
 function needsBigint(token: string): boolean {
@@ -28,10 +18,8 @@ type Holder = Readonly<Record<string, unknown>>;
 
 /** Like `JSON.stringify`, but writes a bigint as an integer. `check` sees every value, and may throw. */
 export function stringifyJson(data: unknown, check: (holder: Holder, key: string, value: unknown) => void): string | undefined {
-  let tag: string | undefined;
-  const json = JSON.stringify(data, function (this: Holder, key: string, value: unknown) {
+  return JSON.stringify(data, function (this: Holder, key: string, value: unknown) {
     check(this, key, value);
-    return typeof value === 'bigint' ? `${(tag ??= randomUUID())}${value}` : value;
-  }) as string | undefined;
-  return tag === undefined ? json : json?.replaceAll(new RegExp(`"${tag}(-?\\d+)"`, 'g'), '$1');
+    return typeof value === 'bigint' ? JSON.rawJSON(String(value)) : value;
+  });
 }

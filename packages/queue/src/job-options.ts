@@ -186,5 +186,5 @@ function checkIndexedId(id: string): void {
 /** UTF-8 cannot encode half of a surrogate pair, so different strings with one could become the same bytes. */
 function checkText(text: unknown, name: string): asserts text is string {
   if (typeof text !== 'string') throw new TypeError(`${name} must be a string, not ${shown(text)}.`);
-  if (/\p{Surrogate}/u.test(text)) throw new TypeError(`${name} must be well-formed Unicode, but ${shown(text)} is cut off.`);
+  if (!text.isWellFormed()) throw new TypeError(`${name} must be well-formed Unicode, but ${shown(text)} is cut off.`);
 }

@@ -4,7 +4,7 @@
  * A schedule partition knows only its own jobs. Which one has a job depends on its id or key, on the number of partitions when it
  * was added, and on the release that added it. So a cancellation goes to every partition, and a repeating job stays where it is.
  */
-import { errorMessageOf, grouped } from '@jackdaw/base';
+import { errorMessageOf } from '@jackdaw/base';
 import {
   CancellationResults,
   countSchedules,
@@ -162,7 +162,7 @@ export class JobWriter {
   /** Like `listRepeating`, but throws instead of leaving jobs out. */
   async listAllRepeating(): Promise<ScheduledRecord[]> {
     const records = await this.listRepeating();
-    const isCut = [...grouped(records, ({ partition }) => partition).values()].some(
+    const isCut = [...Map.groupBy(records, ({ partition }) => partition).values()].some(
       ({ length }) => length >= maxListedPerPartition,
     );
     const count = isCut ? (await countSchedules(this.#cluster, await this.#fetchTopic())).repeating : 0;

@@ -9,8 +9,7 @@ const maxBlockedMs = 50;
 
 export async function removeDirectory(directory: string): Promise<void> {
   if (process.platform !== 'win32') return rm(directory, { recursive: true, force: true, maxRetries: 10 });
-  // On Windows, use `removeTree`, because `rm` fails in some Node versions. Retry, because files cannot be removed while they are
-  // still open.
+  // Retry on Windows, where files cannot be removed while they are still open.
   for (let tries = 1; ; tries++) {
     try {
       return retryIfDenied(() => removeTree(directory), maxBlockedMs);

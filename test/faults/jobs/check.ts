@@ -2,7 +2,6 @@
  * Checks a run against the queue's promises. It uses none of the library's code: only the topics as a plain consumer reads them,
  * and the journal that the handlers wrote. What the library has reported about each job is compared with those.
  */
-import { grouped } from '@jackdaw/base';
 import { behaviorOf, idOf, keyOf, maxJobsPerSecond, repeatingJobs, repeatMs } from './behavior.ts';
 
 export interface StoredJob {
@@ -111,7 +110,7 @@ function* checkRemovals({ dead, journal }: History): Generator<string> {
 }
 
 function* checkLookups({ dead, journal, lookups }: History): Generator<string> {
-  const events = grouped(journal, ({ id }) => id);
+  const events = Map.groupBy(journal, ({ id }) => id);
   const endings = new Map<string, Lookup>();
   for (const lookup of lookups) {
     const { id, status } = lookup;
@@ -146,7 +145,7 @@ function problemOf({ id, status, fromMs, toMs }: Lookup, events: readonly Journa
 
 function* checkFinalStatuses({ stored, dead, journal, finalStatuses }: History): Generator<string> {
   const removed = new Set(journal.filter(({ kind }) => kind === 'removed').map(({ id }) => id));
-  const reported = grouped(finalStatuses, ({ id }) => id);
+  const reported = Map.groupBy(finalStatuses, ({ id }) => id);
   for (const { id } of stored) {
     const expected = dead.has(id) ? 'dead' : removed.has(id) ? 'removed' : 'completed';
     for (const { status } of reported.get(id) ?? [{ status: 'missing' }])

@@ -9,7 +9,7 @@ import { appendFileSync, closeSync, openSync, readFileSync, readSync, statSync, 
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { grouped, Prng } from '@jackdaw/base';
+import { Prng } from '@jackdaw/base';
 import { Consumer, listOffsets, type ConsumedRecord } from '@jackdaw/client';
 import { RestartableProcess, retryUntil } from '@jackdaw/harness';
 import { Queue, type AddOptions } from '@jackdaw/queue';
@@ -235,7 +235,7 @@ export async function runKills(cluster: FaultCluster, { jobCount, workerCount, s
     `${completed} completed (${runs.length - completed} repeats), ${dead.size} dead-lettered, ${removals.length} removed`,
   );
   const seen = Array.from(
-    grouped(lookups, ({ status }) => status),
+    Map.groupBy(lookups, ({ status }) => status),
     ([status, { length }]) => `${length} ${status}`,
   );
   console.log(

@@ -1,7 +1,6 @@
 /**
  * Formats ACLs as tables and in the output format of kafka-acls.
  */
-import { grouped } from '@jackdaw/base';
 import type { Acl } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
 import { resourceText, toKebabCase, type Resource } from './acl-args.ts';
@@ -33,7 +32,7 @@ function sortKey({ principal, resourceType, resourceName, permission, operation,
 
 /** Formats ACLs like kafka-acls: a "Current ACLs for resource" heading per resource, then one line per entry. */
 export function kafkaLines(verb: 'Current' | 'Adding', acls: readonly Acl[]): string[] {
-  return Array.from(grouped(acls, kafkaResourceText)).flatMap(([resource, entries]) => [
+  return Array.from(Map.groupBy(acls, kafkaResourceText)).flatMap(([resource, entries]) => [
     `${verb} ACLs for resource \`${resource}\`: `,
     ...entries.map((acl, i) => ` \t${kafkaEntryText(acl)}${i === entries.length - 1 ? ' ' : ''}`),
   ]);

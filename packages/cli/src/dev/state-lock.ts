@@ -46,10 +46,7 @@ function tryLock(path: string): boolean {
   return false;
 }
 
-/**
- * Removes the lock directory. It avoids `rmSync`, which on Windows silently ignores paths with non-ASCII characters in Node 24 up
- * to 24.13.
- */
+/** Removes the lock directory, if it exists. */
 function unlock(path: string): void {
   try {
     rmdirSync(path);

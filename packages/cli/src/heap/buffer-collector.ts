@@ -2,8 +2,8 @@
  * Triggers minor garbage collections to free dead buffers before they pile up.
  *
  * Record bytes live outside V8's heap and are referenced by small, young objects, so a minor collection (1 to 3 ms) frees
- * nearly all of them. Node 20 starts one after every 32 MB of external allocation. Node 24 does not, and frees them only in
- * full collections (20 to 50 ms, about once a second under load). Measured with Node 24 and producer-perf with 1 KiB records:
+ * nearly all of them. V8 starts too few of them by itself, and leaves the buffers to full collections (20 to 50 ms each).
+ * Measured with Node 24 and producer-perf with 1 KiB records:
  * peak memory fell from 190 to 138 MB, CPU time by a tenth, and full collections from 16 to 1.
  */
 import { getHeapStatistics } from 'node:v8';

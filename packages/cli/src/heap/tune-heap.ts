@@ -12,7 +12,7 @@ import { YoungGeneration } from './young-generation.ts';
 
 /**
  * How far V8 lets the heap grow before the next full collection. V8 counts external bytes toward that limit, so the default
- * causes too many full collections (Node 20). A much higher value wastes memory: with 500, a broker handling many single-record
+ * causes too many full collections. A much higher value wastes memory: with 500, a broker handling many single-record
  * requests used 264 MB instead of 208.
  */
 const heapGrowthPercent = 150;

@@ -113,7 +113,7 @@ function parseHeader(header: unknown): JsonRecord['headers'][number] {
 function parseData(data: unknown, what: string): Uint8Array | null {
   if (data === null) return null;
   if (typeof data === 'string') {
-    if (/\p{Surrogate}/u.test(data)) throw new UsageError(`${what} is not valid Unicode`, 'write binary data as {"base64":"…"}');
+    if (!data.isWellFormed()) throw new UsageError(`${what} is not valid Unicode`, 'write binary data as {"base64":"…"}');
     return Buffer.from(data);
   }
   const base64 = isObject(data) && Object.keys(data).length === 1 ? data['base64'] : undefined;

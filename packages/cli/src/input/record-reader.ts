@@ -63,7 +63,7 @@ function headersParser(
   ignoresErrors: boolean,
 ): (text: Buffer) => LineRecord['headers'] {
   const separator = new RegExp(
-    format.isSeparatorRegex === true ? binary(format.separator) : literal(binary(format.separator)),
+    format.isSeparatorRegex === true ? binary(format.separator) : RegExp.escape(binary(format.separator)),
     'g',
   );
   const keyEnd = Buffer.from(format.keySeparator);
@@ -89,7 +89,7 @@ function formatParser(format: string, toNull: (bytes: Buffer) => Buffer | null):
   if (!names.includes('%v') || new Set(names).size !== names.length)
     throw new UsageError('--format requires exactly one %v and at most one %k');
   const source = pieces
-    .map((piece) => (piece === '%k' ? '(.*?)' : piece === '%v' ? '(.*)' : literal(binary(piece === '%%' ? '%' : piece))))
+    .map((piece) => (piece === '%k' ? '(.*?)' : piece === '%v' ? '(.*)' : RegExp.escape(binary(piece === '%%' ? '%' : piece))))
     .join('');
   const pattern = new RegExp(`^${source}$`, 's');
   return (line) => {
@@ -108,10 +108,6 @@ function binary(text: string): string {
 
 function startOf(line: Buffer): string {
   return line.subarray(0, 80).toString();
-}
-
-function literal(text: string): string {
-  return text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 }
 
 /** Expands the escape sequences \n, \t, \r, \0 and \\. */

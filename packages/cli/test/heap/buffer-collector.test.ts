@@ -44,7 +44,7 @@ test('dead buffers are freed by minor collections instead of full ones', async (
     pass(800 * mebibyte, () => collector.maybeCollect(getHeapStatistics().external_memory)),
   );
   const young = counts.get(constants.NODE_PERFORMANCE_GC_MINOR) ?? 0;
-  // Expect roughly one per 16 MiB. V8 alone ran 28 on Node 20, 1 on Node 24 and 11 on Node 26.
+  // Expect roughly one per 16 MiB. V8 alone ran 11.
   assert.ok(young >= 36, `${young} collections of the young generation`);
   const full = counts.get(constants.NODE_PERFORMANCE_GC_MAJOR) ?? 0;
   assert.ok(full <= 1, `${full} full collections`);

@@ -26,6 +26,6 @@ test('the young generation grows to its target size and no further', async () =>
   const young = new YoungGeneration();
   const objects = await makeObjects(() => young.adjustGrowth(getHeapStatistics().total_heap_size));
   const sizeMb = spaceForNewObjects() / (1 << 20);
-  assert.ok(sizeMb >= 8 && sizeMb <= 17, `${sizeMb} MB; without the limit it is 32 (Node 20) to 128 (24)`);
+  assert.ok(sizeMb >= 8 && sizeMb <= 17, `${sizeMb} MB`);
   assert.equal(objects.length, 2_000_000);
 });

@@ -2,7 +2,6 @@
  * Describes mirrors by merging what each broker knows: the partitions that it leads, and the result of the last sync if it
  * coordinates the mirror.
  */
-import { grouped } from '@jackdaw/base';
 import { apis, mirrorTopicStates, type DescribeMirrorsResponse, type MirrorTopicState } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess } from '../errors.ts';
@@ -84,7 +83,7 @@ export async function describeMirrors(cluster: Cluster, query: MirrorQuery = {})
 
 function merged(responses: readonly DescribeMirrorsResponse[]): MirrorStatus[] {
   const newestFirst = responses.toSorted((a, b) => b.metadataOffset - a.metadataOffset);
-  const reports = grouped(
+  const reports = Map.groupBy(
     newestFirst.flatMap(({ mirrors }) => mirrors),
     ({ name }) => name,
   );
@@ -95,7 +94,7 @@ function merged(responses: readonly DescribeMirrorsResponse[]): MirrorStatus[] {
 
 function statusOf({ name, isPaused, promotionIdleMs, topics }: ReportedMirror, reports: readonly ReportedMirror[]): MirrorStatus {
   const coordinator = reports.find(({ isCoordinator }) => isCoordinator);
-  const byTopic = grouped(
+  const byTopic = Map.groupBy(
     reports.flatMap((report) => report.topics),
     (topic) => topic.name,
   );

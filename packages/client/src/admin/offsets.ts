@@ -1,7 +1,6 @@
 /**
  * ListOffsets: finds the earliest or latest offset of partitions, or the offset for a timestamp.
  */
-import { grouped } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -68,7 +67,7 @@ async function queryLeader(cluster: Cluster, leader: number, { queries, found, o
   // A partition may be queried twice (earliest and latest), but may appear only once in a request.
   for (const batch of withoutRepeats(queries)) {
     const topics = Array.from(
-      grouped(batch, ({ topic }) => topic),
+      Map.groupBy(batch, ({ topic }) => topic),
       ([name, ofTopic]) => ({
         name,
         partitions: ofTopic.map((query) => ({ partitionIndex: query.partition, timestamp: wireTimestamp(query.at) })),

@@ -2,7 +2,7 @@
  * Estimates how many records a change of retention or cleanup policy deletes. The counts are differences of offsets, and ignore
  * that brokers delete whole segments, so some of the records may stay longer.
  */
-import { formatAmount, grouped } from '@jackdaw/base';
+import { formatAmount } from '@jackdaw/base';
 import type { Retention } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
@@ -75,11 +75,11 @@ export class LossEstimator {
         .filter(({ replicas }) => this.#brokerId === null || replicas.includes(this.#brokerId))
         .map(({ partition, leaderId }) => ({ topic, partition, leaderId, ...tightening }));
     });
-    const offline = grouped(
+    const offline = Map.groupBy(
       partitions.filter(({ leaderId }) => leaderId < 0),
       ({ topic }) => topic,
     );
-    const counted = grouped(await this.#count(partitions.filter(({ leaderId }) => leaderId >= 0)), ({ topic }) => topic);
+    const counted = Map.groupBy(await this.#count(partitions.filter(({ leaderId }) => leaderId >= 0)), ({ topic }) => topic);
     const losses = tightened.flatMap(
       ([topic, tightening]) => lossOf(topic, tightening, counted.get(topic) ?? [], offline.get(topic)?.length ?? 0) ?? [],
     );

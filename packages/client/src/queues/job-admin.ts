@@ -2,7 +2,7 @@
  * Finds, retries and removes a queue's jobs, for `jackdaw/queue`, the CLI and the console. It is an ordinary client, so the
  * user's ACLs apply. The brokers keep no index of job ids, so a lookup scans the queue's topics.
  */
-import { grouped, pushAll } from '@jackdaw/base';
+import { pushAll } from '@jackdaw/base';
 import { apis, ErrorCode, queueNames, type QueueNames } from '@jackdaw/protocol';
 import { findTopic } from '../admin/find-topic.ts';
 import { listOffsets } from '../admin/offsets.ts';
@@ -388,7 +388,7 @@ async function readOriginalTimes(source: JobTopic, jobs: readonly QueueJob[]): P
     origin?.topicId === topicId && origin.partition < partitions.length ? [origin] : [],
   );
   const times = new Map<string, number>();
-  for (const [partition, all] of grouped(origins, (origin) => origin.partition)) {
+  for (const [partition, all] of Map.groupBy(origins, (origin) => origin.partition)) {
     const latest = { topic, partition, at: 'latest' } as const;
     const [end] = await listOffsets(source.reader.cluster, [latest], { isolationLevel: 'read_committed' });
     const ranges = clampRanges(mergeRanges(all.map(({ offset }) => ({ from: offset, to: offset + 1 }))), {

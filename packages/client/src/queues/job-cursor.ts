@@ -4,7 +4,6 @@
  * For each topic, it has the topic's id and then the offsets of partitions 0, 1, … in base 36, as in `ID.1z..4`. A partition
  * without more jobs has no offset. The ids ensure that a cursor finds nothing in a queue that was deleted and created again.
  */
-import { grouped } from '@jackdaw/base';
 import { QueueError } from './queue-error.ts';
 
 export interface CursorPartition {
@@ -14,7 +13,7 @@ export interface CursorPartition {
 
 export function encodeCursor(ends: readonly (CursorPartition & { readonly endOffset: number })[]): string {
   const topics = Array.from(
-    grouped(ends, ({ topicId }) => topicId),
+    Map.groupBy(ends, ({ topicId }) => topicId),
     ([topicId, partitions]) => {
       const offsets: string[] = [];
       for (const { partition, endOffset } of partitions) offsets[partition] = endOffset.toString(36);

@@ -1,5 +1,5 @@
 /** The delayed and repeating jobs in a queue's schedule topic. Its leaders know which records are still pending. */
-import { grouped, pushAll } from '@jackdaw/base';
+import { pushAll } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { listOffsets } from '../admin/offsets.ts';
 import {
@@ -97,7 +97,7 @@ export class ScheduledJobs implements JobStore {
   async #listSoonest({ state, limit }: JobQuery): Promise<QueueJob[]> {
     const query = { topic: this.#topic, limit, onlyRepeating: state === 'repeating', omitsRepeating: state === 'delayed' };
     const jobs: QueueJob[] = [];
-    for (const [partition, all] of grouped(await listScheduledRecords(this.#cluster, query), (one) => one.partition)) {
+    for (const [partition, all] of Map.groupBy(await listScheduledRecords(this.#cluster, query), (one) => one.partition)) {
       const ranges = all
         .map((pending) => ({ from: pending.offset, to: pending.offset + 1, pending }))
         .sort((a, b) => a.from - b.from);

@@ -14,7 +14,6 @@ import {
 } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, notFound, pageOf } from '@jackdaw/http';
 import { stateDirectoryWarnings } from '@jackdaw/mirror';
-import { grouped } from '@jackdaw/base';
 import type { MirroredTopicRow, MirrorRow, Mirrors } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { expectAllApplied } from '../partial-failure.ts';
@@ -57,7 +56,7 @@ function allMirrors(
   copied: readonly MirrorTopic[],
   statuses: readonly MirrorStatus[],
 ): MirrorRow[] {
-  const topics = grouped(copied, ({ mirror }) => mirror);
+  const topics = Map.groupBy(copied, ({ mirror }) => mirror);
   return Array.from(host.cluster().mirrors.configs, ([name, configs]) => ({
     name,
     source: configs.get('bootstrap.servers') ?? '',

@@ -39,14 +39,14 @@ export function describeStreamsGroup(state: ShardState, groupId: string, options
 }
 
 export function describeStreamsGroupError(groupId: string, error: GroupError): DescribedStreamsGroup {
-  // A request can name 200,000 groups, and adding fields after a spread is several times slower on Node.js 20.
-  return Object.assign(describeGroupError(groupId, error), {
+  return {
+    ...describeGroupError(groupId, error),
     topology: null,
     topologyDescription: null,
     topologyDescriptionStatus: TopologyDescriptionStatus.NOT_REQUESTED,
     assignorName: null,
     notReadyReason: null,
-  });
+  };
 }
 
 /** As in Kafka, internal topics have their derived partition counts only while the topology is ready. */

@@ -7,7 +7,7 @@
  * A member receives the table whenever its endpoint epoch differs from the group's. The epoch is not stored. It is 0 for an empty
  * table, and otherwise counts up from the wall-clock time, so that a new coordinator does not repeat its predecessor's epochs.
  */
-import { expectDefined, grouped } from '@jackdaw/base';
+import { expectDefined } from '@jackdaw/base';
 import { int32Max } from '@jackdaw/protocol';
 import type { ShardState } from '../shard-state.ts';
 import type { EndpointTable, StreamsGroup } from './group.ts';
@@ -63,7 +63,7 @@ function buildTable({ topics }: ShardState, { members, extension, metadataHash }
     partitionLists.set(tasks, { metadataHash, list });
     return list;
   };
-  const byEndpoint = grouped(withEndpoint, ({ userEndpoint: { host, port } }) => `${host}:${port}`);
+  const byEndpoint = Map.groupBy(withEndpoint, ({ userEndpoint: { host, port } }) => `${host}:${port}`);
   return Array.from(byEndpoint.values(), (threads) => ({
     userEndpoint: expectDefined(threads[0], 'every endpoint has a thread').userEndpoint,
     activePartitions: threads.flatMap(({ active }) => partitionsOf(active)),

@@ -52,15 +52,14 @@ function pathOf({ topic, id }: Partition): ResourcePath {
 function partitionResource(call: Call, partition: Partition): object {
   const { leader } = partition.state;
   const location = pathOf(partition);
-  // Use `Object.assign` instead of a spread. In Node 20, adding fields after a leading spread takes twice as long, and a list has
-  // thousands of rows.
-  return Object.assign(resource(call, 'KafkaPartition', location), {
+  return {
+    ...resource(call, 'KafkaPartition', location),
     cluster_id: call.host.clusterId(),
     topic_name: partition.topic,
     partition_id: partition.id,
     ...(leader >= 0 && { leader: linkTo(call, `/brokers/${leader}`) }),
     replicas: linkTo(call, `${location.path}/replicas`),
-  });
+  };
 }
 
 function replicaResource(call: Call, partition: Partition, brokerId: number): object {

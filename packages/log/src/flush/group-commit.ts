@@ -77,8 +77,7 @@ export class GroupCommit {
   /** Waits for the current sync to finish, and blocks new ones until `resume` is called. */
   async pause(): Promise<void> {
     if (this.#hold === null) {
-      let end = (): void => undefined;
-      const isOver = new Promise<void>((resolve) => (end = resolve));
+      const { promise: isOver, resolve: end } = Promise.withResolvers<void>();
       this.#hold = { isOver, end };
     }
     await this.settled();

@@ -4,7 +4,7 @@
  * Creating an ACL that already exists succeeds without a change, so retries are safe (`AclControlManager`).
  */
 
-import { grouped, limitTable } from '@jackdaw/base';
+import { limitTable } from '@jackdaw/base';
 import {
   AclPattern,
   type CreateAclsRequest,
@@ -86,8 +86,8 @@ export function deleteAcls(image: MetadataImage, { filters }: DeleteAclsRequest)
 
 /** Returns a function that narrows the ACLs to those with a filter's principal or resource name, whichever are fewer. */
 function aclIndex(all: readonly AclEntry[]): (filter: AclFilter) => readonly AclEntry[] {
-  const byPrincipal = grouped(all, ({ principal }) => principal);
-  const byName = grouped(all, ({ resourceName }) => resourceName);
+  const byPrincipal = Map.groupBy(all, ({ principal }) => principal);
+  const byName = Map.groupBy(all, ({ resourceName }) => resourceName);
   return ({ principalFilter, resourceNameFilter, patternTypeFilter }) => {
     const ofPrincipal = principalFilter === null ? all : (byPrincipal.get(principalFilter) ?? []);
     // A MATCH filter cannot use the name index, because it also selects prefixed and wildcard ACLs, whose resource names differ.

@@ -64,7 +64,7 @@ export const creationInParts: RequestSplitter<CreateTopicsRequest, CreateTopicsR
     // Keep duplicate and colliding topic names in the same sub-request, so that validation detects the conflict. If more names
     // collide than fit in one sub-request, keep only exact duplicates together.
     const unified = ({ name }: { name: string }): string => unifyCollisionChars(name).toLowerCase();
-    const namesakes = groupBy(request.topics, unified);
+    const namesakes = Map.groupBy(request.topics, unified);
     const keyOf = (topic: { name: string }): string =>
       (namesakes.get(unified(topic))?.length ?? 0) > maxTopicsAtOnce ? topic.name : unified(topic);
     const weightOf = (topic: CreateTopicsRequest['topics'][number]): number =>
@@ -161,7 +161,7 @@ function inParts<Item>(items: readonly Item[], { keyOf, weightOf, maxWeight }: M
   if (items.reduce((sum, item) => sum + weightOf(item), 0) <= maxWeight) return [[...items]];
   const parts: Item[][] = [];
   let weight = maxWeight;
-  for (const group of groupBy(items, keyOf).values()) {
+  for (const group of Map.groupBy(items, keyOf).values()) {
     if (weight >= maxWeight) {
       parts.push([]);
       weight = 0;
@@ -172,15 +172,4 @@ function inParts<Item>(items: readonly Item[], { keyOf, weightOf, maxWeight }: M
     }
   }
   return parts;
-}
-
-function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Map<string, Item[]> {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
 }

@@ -86,8 +86,7 @@ class Parser {
   #atom(): PatternNode {
     const [group] = this.#take(groupStart) ?? [];
     if (group !== undefined) {
-      // Reject a group that sets flags, such as `(?i:…)`. Newer versions of Node.js accept that syntax, but this matcher does not
-      // support it.
+      // Reject a group that sets flags, such as `(?i:…)`. RegExp accepts that syntax, but this matcher does not support it.
       if (this.#text[this.#at] === '?') throw new UnsupportedPatternError('sets flags for a group');
       const body = this.choice();
       if (!/[=!]$/.test(group)) return body;

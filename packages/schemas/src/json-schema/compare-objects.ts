@@ -75,7 +75,7 @@ function compareRequiredWith({ original, update }: Pair<ObjectSchema>): readonly
     const [old, now] = [original.requiredWith.get(path), update.requiredWith.get(path)];
     if (now === undefined) return [{ kind: 'DEPENDENCY_ARRAY_REMOVED', path }];
     if (old === undefined) return [{ kind: 'DEPENDENCY_ARRAY_ADDED', path }];
-    const [keepsAll, addsNone] = [isWithin(old, now), isWithin(now, old)];
+    const [keepsAll, addsNone] = [old.isSubsetOf(now), now.isSubsetOf(old)];
     if (keepsAll && addsNone) return [];
     return [{ kind: `DEPENDENCY_ARRAY_${keepsAll ? 'EXTENDED' : addsNone ? 'NARROWED' : 'CHANGED'}`, path }];
   });
@@ -92,8 +92,4 @@ function compareSchemaWith({ original, update }: Pair<ObjectSchema>, compare: Co
 
 function namesOfBoth(original: ReadonlyMap<string, unknown>, update: ReadonlyMap<string, unknown>): readonly string[] {
   return [...new Set([...original.keys(), ...update.keys()])];
-}
-
-function isWithin(some: ReadonlySet<string>, all: ReadonlySet<string>): boolean {
-  return [...some].every((name) => all.has(name));
 }

@@ -64,8 +64,8 @@ function isEqual(a: JsonNumber | undefined, b: JsonNumber | undefined): boolean 
 }
 
 export function compareEnums(old: ReadonlySet<string>, now: ReadonlySet<string>): readonly Difference[] {
-  const keepsAll = [...old].every((value) => now.has(value));
-  const addsNone = [...now].every((value) => old.has(value));
+  const keepsAll = old.isSubsetOf(now);
+  const addsNone = now.isSubsetOf(old);
   if (keepsAll && addsNone) return [];
   return [{ kind: `ENUM_ARRAY_${keepsAll ? 'EXTENDED' : addsNone ? 'NARROWED' : 'CHANGED'}`, path: 'enum' }];
 }

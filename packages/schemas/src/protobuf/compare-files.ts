@@ -2,7 +2,7 @@
  * Finds the differences between two .proto files, like Confluent's registry. Fields are matched by number. Imported messages
  * are compared only where a field uses them, and each pair only once, so the work is bounded by the size of the files.
  */
-import { grouped, NumberMap, NumberSet } from '@jackdaw/base';
+import { NumberMap, NumberSet } from '@jackdaw/base';
 import { compareFields } from './compare-fields.ts';
 import type { NamedFile, MessagePair, Comparison } from './comparison.ts';
 import type { Difference } from './differences.ts';
@@ -102,7 +102,7 @@ interface Fields {
 
 function oneofsOf({ field, oneofDecl }: ProtoMessage): Fields {
   const isMember = ({ oneofIndex, proto3Optional }: ProtoField): boolean => oneofIndex !== undefined && proto3Optional !== true;
-  const oneofs = grouped(field.filter(isMember), ({ oneofIndex }) => oneofDecl[oneofIndex ?? 0]?.name ?? '');
+  const oneofs = Map.groupBy(field.filter(isMember), ({ oneofIndex }) => oneofDecl[oneofIndex ?? 0]?.name ?? '');
   const numbers = [...oneofs].map(([name, fields]) => [name, fields.map(({ number }) => number)] as const);
   return {
     byNumber: new Map(field.map((one) => [one.number, one])),

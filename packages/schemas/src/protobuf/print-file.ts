@@ -2,7 +2,6 @@
  * Prints a .proto file in the same format as Confluent's registry, so that normalized schemas in a migrated `_schemas` topic
  * still match on lookup. Unlike that registry, it keeps the index of every nested message.
  */
-import { grouped } from '@jackdaw/base';
 import { declaredTypes, lateMembers } from './nested-order.ts';
 import type { OptionTypes } from './option-types.ts';
 import { indented, printFieldOptions, printOptions, type PrintedOption } from './print-options.ts';
@@ -78,7 +77,7 @@ function sectionsOf(message: ProtoMessage, outer: Printing): readonly (readonly 
   const print = { ...outer, scope, declared };
   const late = new Set(lateMembers(message.field, message.nestedType, declared));
   const isInOneof = ({ oneofIndex, proto3Optional }: ProtoField): boolean => oneofIndex !== undefined && proto3Optional !== true;
-  const members = grouped(message.field.filter(isInOneof), ({ oneofIndex }) => oneofIndex);
+  const members = Map.groupBy(message.field.filter(isInOneof), ({ oneofIndex }) => oneofIndex);
   const oneofs = message.oneofDecl.map((oneof, i) => ({ ...oneof, fields: members.get(i) ?? [] }));
   return [
     [...message.reservedRange.map((range) => `reserved ${printRange(range, 1)};`), ...reservedNames(message, print)],
@@ -134,7 +133,7 @@ function typeOf({ type, typeName }: ProtoField): string {
 }
 
 function printExtensions(extensions: readonly ProtoField[], print: Printing): readonly string[] {
-  const extended = [...grouped(extensions, ({ extendee }) => extendee)];
+  const extended = [...Map.groupBy(extensions, ({ extendee }) => extendee)];
   return extended.map(([extendee, fields]) => block(`extend ${extendee}`, [fields.map((one) => printField(one, print))]));
 }
 

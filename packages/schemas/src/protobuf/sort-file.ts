@@ -2,7 +2,6 @@
  * Sorts a .proto file into canonical order, so that equivalent files have the same text. Messages, enums and services keep
  * their order, because records identify their message type by index.
  */
-import { grouped } from '@jackdaw/base';
 import { withSortedMapEntries } from './nested-order.ts';
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, Range } from './proto-file.ts';
 
@@ -42,7 +41,9 @@ function sortMessage(message: ProtoMessage): ProtoMessage {
 }
 
 function sortFields(fields: readonly ProtoField[]): readonly ProtoField[] {
-  return [...grouped(fields, ({ extendee }) => extendee).values()].flatMap((part) => part.sort((a, b) => a.number - b.number));
+  return [...Map.groupBy(fields, ({ extendee }) => extendee).values()].flatMap((part) =>
+    part.sort((a, b) => a.number - b.number),
+  );
 }
 
 function sortRanges(ranges: readonly Range[]): readonly Range[] {

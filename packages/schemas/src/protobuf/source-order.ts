@@ -3,7 +3,6 @@
  * nested types. That order matters because records identify their message type by index, and map entry types occupy indexes
  * too.
  */
-import { grouped } from '@jackdaw/base';
 import protobuf from 'protobufjs';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 
@@ -19,7 +18,7 @@ export interface SourceOrder {
 
 export function readSourceOrder(text: string): SourceOrder {
   const { statements, nested } = scan(text);
-  const parts = grouped(nested, ([around]) => around);
+  const parts = Map.groupBy(nested, ([around]) => around);
   const valueOf = (name: string): string | undefined => statements.find(([first]) => first === name)?.at(-1);
   const imports = statements.filter(([first, second]) => first === 'import' && second !== 'option');
   const indexesOf = (kind: string): readonly number[] =>

@@ -149,12 +149,11 @@ export class FrameReader {
 
 /**
  * Frees a chunk's memory immediately. Otherwise every request would become garbage twice, as chunks and as a frame. The resulting
- * extra minor collections would promote live frames to the old generation, where only a full collection frees them. Does nothing
- * on Node.js 20, which lacks `transfer`.
+ * extra minor collections would promote live frames to the old generation, where only a full collection frees them.
  */
 function free(chunk: Buffer): void {
-  const buffer: ArrayBufferLike & { transfer?: (byteLength: number) => unknown } = chunk.buffer;
-  if (chunk.length >= smallChunkBytes && chunk.length === buffer.byteLength) buffer.transfer?.(0);
+  const buffer = chunk.buffer as ArrayBuffer;
+  if (chunk.length >= smallChunkBytes && chunk.length === buffer.byteLength) buffer.transfer(0);
 }
 
 /** The smallest request: api key, api version and correlation id. */

@@ -250,8 +250,8 @@ export class Partition {
 
   /** Holds the writes that would not wait for a follower, until the returned function is called. It must be called only once. */
   holdWrites(): () => void {
-    let end = (): void => undefined;
-    const hold = (this.#hold ??= { count: 0, ended: new Promise<void>((resolve) => (end = resolve)), end });
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+    const hold = (this.#hold ??= { count: 0, ended, end });
     hold.count++;
     return () => {
       if (--hold.count > 0) return;

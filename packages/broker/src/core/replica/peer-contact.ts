@@ -167,8 +167,7 @@ export class PeerContact {
   #keepHolding(nowMs: number): void {
     if (this.#hold === null) {
       sometimes('broker: acks=1 writes held because no peer responds');
-      let end = (): void => undefined;
-      const ended = new Promise<void>((resolve) => (end = resolve));
+      const { promise: ended, resolve: end } = Promise.withResolvers<void>();
       const silentSinceMs = Math.min(this.#unansweredMs ?? nowMs, nowMs - this.#options.quorumQuietMs());
       this.#hold = { sinceMs: nowMs, silentSinceMs, ended, end, isRejecting: false, isReported: false, regainedMs: null };
       return;

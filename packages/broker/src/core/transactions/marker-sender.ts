@@ -91,8 +91,7 @@ export class MarkerSender {
   holdCommits(): CommitHold {
     assert(this.#hold === null, 'commits are held once at a time');
     const orders: MarkerRequest[] = [];
-    let onDrained = (): void => undefined;
-    const drained = new Promise<void>((resolve) => (onDrained = resolve));
+    const { promise: drained, resolve: onDrained } = Promise.withResolvers<void>();
     this.#hold = { orders, onDrained };
     if (this.#commits.size === 0) onDrained();
     const release = (): void => {

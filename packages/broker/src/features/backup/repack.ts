@@ -6,7 +6,7 @@
  * - A bundle lives as long as any of its extents, and a quiet partition would keep other partitions' deleted records forever. So
  *   old extents that share their bundle with deleted records are moved.
  */
-import { expectDefined, grouped, Slices, type EventLoop, type NodeId } from '@jackdaw/base';
+import { expectDefined, Slices, type EventLoop, type NodeId } from '@jackdaw/base';
 import { uploadOutcomes } from '@jackdaw/protocol';
 import { sizeOfExtents, type Bundle, type Extent, type PartitionBackup } from './points/catalog.ts';
 import { extentOf } from './tracked-partition.ts';
@@ -44,7 +44,7 @@ export async function repack(target: UploadTarget, entries: readonly CutEntry[],
     const run = runToMerge(entry.tracked) ?? runToMove(entry.tracked, liveBytes, oldSequence);
     if (run !== null) repacks.push({ ...entry, run });
   }
-  const byLeader = [...grouped(repacks, ({ cut }) => cut.leaderId)];
+  const byLeader = [...Map.groupBy(repacks, ({ cut }) => cut.leaderId)];
   const outcomes = await Promise.allSettled(byLeader.map(([brokerId, queue]) => repackOn(target, brokerId, queue, deadlineMs)));
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
 }

@@ -2,7 +2,7 @@
  * Has the partition leaders upload their logs up to a cut. The backup leader sends each broker one wave of requests at a time, so
  * a broker's memory does not depend on its backlog. What has been uploaded stays in the catalog if the round fails.
  */
-import { expectDefined, grouped, Slices, type NodeId } from '@jackdaw/base';
+import { expectDefined, Slices, type NodeId } from '@jackdaw/base';
 import { isInternalTopic } from '@jackdaw/metadata';
 import type { BackupFolder } from './points/backup-folder.ts';
 import { sleep } from '../../runtime/time/sleep.ts';
@@ -52,7 +52,7 @@ export class CutUpload {
 
   /** Uploads all entries up to the cut. Rejects with the first failure, after the requests in flight have ended. */
   async run(entries: readonly CutEntry[]): Promise<void> {
-    const byLeader = grouped(entries, ({ cut }) => cut.leaderId);
+    const byLeader = Map.groupBy(entries, ({ cut }) => cut.leaderId);
     await Promise.all([...byLeader].map(([brokerId, ofBroker]) => this.#uploadFrom(brokerId, ofBroker)));
     if (this.#failure !== null) throw this.#failure;
   }
@@ -68,7 +68,7 @@ export class CutUpload {
       this.#pending.set(brokerId, queue.length);
       const startedMs = broker.clock.monotonicMs();
       const wave = await this.#pendingOf(queue.slice(0, requests * maxRangesPerRequest));
-      const lanes = [...grouped([...wave.entries()], ([i]) => i % requests).values()];
+      const lanes = [...Map.groupBy([...wave.entries()], ([i]) => i % requests).values()];
       const served = new Set<CutEntry>();
       const sizes = await Promise.all(
         lanes.map((lane) =>

@@ -1,7 +1,6 @@
 /**
  * Reads and sets the offsets of local groups for a mirror, through their coordinators.
  */
-import { grouped } from '@jackdaw/base';
 import { KafkaError, type TopicPartition } from '@jackdaw/client';
 import { partitionFor } from '@jackdaw/coordinator';
 import { coordinatorTopics } from '@jackdaw/metadata';
@@ -103,7 +102,7 @@ export class LocalGroups {
 
   /** Omits the topics that were deleted in the meantime. */
   #byTopic<T extends TopicPartition>(all: readonly T[]): { name: string; topicId: string; items: T[] }[] {
-    return [...grouped(all, ({ topic }) => topic)].flatMap(([name, items]) => {
+    return [...Map.groupBy(all, ({ topic }) => topic)].flatMap(([name, items]) => {
       const topicId = this.#broker.image().topicIdsByName.get(name);
       return topicId === undefined ? [] : [{ name, topicId, items }];
     });

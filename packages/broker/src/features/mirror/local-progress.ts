@@ -1,7 +1,6 @@
 /**
  * Collects the progress of mirrored topics from their partitions' leaders, for the mirror's coordinator.
  */
-import { grouped } from '@jackdaw/base';
 import { mirrorTopicStatusOf, type MirrorTopicStatus } from '@jackdaw/client';
 import type { CopyProgress, TopicCopy } from '@jackdaw/mirror';
 import { mirrorTopicStates } from '@jackdaw/protocol';
@@ -29,14 +28,14 @@ export async function collectProgress(
   const partitions = copies.flatMap(({ name: topic }) =>
     Array.from(image().topicByName(topic)?.partitions ?? [], ([partition, { leader }]) => ({ topic, partition, leader })),
   );
-  const byLeader = grouped(
+  const byLeader = Map.groupBy(
     partitions.filter(({ leader }) => leader >= 0),
     ({ leader }) => leader,
   );
   const results = await Promise.allSettled(
     Array.from(byLeader, ([leader, leaderPartitions]) => describeMirrors(broker, leader, leaderPartitions)),
   );
-  const reports = grouped(
+  const reports = Map.groupBy(
     results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])),
     ({ name }) => name,
   );

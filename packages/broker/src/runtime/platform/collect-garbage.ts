@@ -8,7 +8,6 @@ let collect: Collect | null = null;
 
 export function collectGarbage(type: 'minor' | 'full'): void {
   collect ??= collectFunction();
-  // Pass no options for a full collection, because Node 20 runs a minor one for any options object.
   if (type === 'minor') collect({ type });
   else collect();
 }

@@ -57,7 +57,7 @@ const busyMessage = `the request waited more than ${maxQueueMs / 1_000} s for a 
  */
 const defaultHeapBytes = 64 * 1024 * 1024;
 const youngGenerationMb = 6;
-/** By default, Node 24 reserves 512 MiB for the compiled code of each thread, and `ulimit -d` counts all of it. */
+/** By default, V8 reserves 512 MiB for the compiled code of each thread, and `ulimit -d` counts all of it. */
 const codeRangeSizeMb = 32;
 /**
  * A request submits its tasks one by one. So after a task, the thread waits this long for the same user's next one before it

@@ -18,7 +18,7 @@ import type { JobMessage } from './validation-thread-main.ts';
 
 const program = new URL('../../../validation-thread.cjs', import.meta.url);
 /**
- * The thread's heap can be small, because the records are in buffers outside it. The code range is limited because Node 24 would
+ * The thread's heap can be small, because the records are in buffers outside it. The code range is limited because V8 would
  * by default reserve 512 MiB for the thread's compiled code.
  */
 const resourceLimits = { maxOldGenerationSizeMb: 32, maxYoungGenerationSizeMb: 3, codeRangeSizeMb: 32 };

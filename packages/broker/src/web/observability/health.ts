@@ -6,10 +6,9 @@ import type { HealthReport } from './admin-server.ts';
 import type { UnreachedVoter } from '../../core/quorum/unreached-voters.ts';
 
 export class Health {
+  readonly #ready = Promise.withResolvers<void>();
   /** Resolves when the node first starts serving. Rejects if it stops before that. */
-  readonly whenReady: Promise<void>;
-  #resolveReady: () => void = () => undefined;
-  #rejectReady: (error: Error) => void = () => undefined;
+  readonly whenReady: Promise<void> = this.#ready.promise;
   #hasStarted = false;
   #isStopping = false;
   #reasons: string[] = ['the broker is joining the cluster'];
@@ -18,13 +17,6 @@ export class Health {
   /** The error message while this broker turns clients away because its metadata is stale. */
   #stale: string | null = null;
 
-  constructor() {
-    this.whenReady = new Promise((resolve, reject) => {
-      this.#resolveReady = resolve;
-      this.#rejectReady = reject;
-    });
-  }
-
   get isStopping(): boolean {
     return this.#isStopping;
   }
@@ -32,7 +24,7 @@ export class Health {
   onServing(): void {
     this.#hasStarted = true;
     this.#reasons = [];
-    this.#resolveReady();
+    this.#ready.resolve();
   }
 
   /** Marks the broker as not ready because it was fenced or lost its registration. */
@@ -51,7 +43,7 @@ export class Health {
   onStopping(error: Error): void {
     this.#isStopping = true;
     this.#reasons = ['the broker is stopping'];
-    this.#rejectReady(error);
+    this.#ready.reject(error);
   }
 
   /**

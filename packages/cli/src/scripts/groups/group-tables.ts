@@ -2,7 +2,6 @@
  * The tables of Kafka 4.4's kafka-consumer-groups. `jackdaw group describe -o kafka` has fewer columns and another order of rows,
  * which programs may rely on.
  */
-import { grouped } from '@jackdaw/base';
 import type { GroupView } from '../../group-view.ts';
 import { kafkaGroupState, membersTable, offsetsTable, stateNote } from '../../output/kafka-groups.ts';
 import type { Output } from '../../output/output.ts';
@@ -18,7 +17,7 @@ export function printKafkaGroup(out: Output, view: GroupView, aspect: GroupAspec
 
 function offsetsByMember({ group, rows: all }: GroupView, options: { readonly isVerbose: boolean }): string[] {
   // Kafka's tool lists only committed or assigned partitions: by member, starting with the largest assignment, and then the rest.
-  const byMember = grouped(all, ({ consumerId }) => consumerId);
+  const byMember = Map.groupBy(all, ({ consumerId }) => consumerId);
   const rows = [
     ...group.members
       .toSorted((one, other) => other.partitions.length - one.partitions.length)

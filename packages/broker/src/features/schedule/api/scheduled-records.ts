@@ -3,7 +3,6 @@
  * topic, and deliver or drop some of them immediately. The partition leader serves both. A record's target is still checked at
  * delivery time.
  */
-import { grouped } from '@jackdaw/base';
 import type { ApiError } from '@jackdaw/metadata';
 import {
   apis,
@@ -60,7 +59,7 @@ export const listScheduledRecordsHandler = defineHandler({
     const limit = Math.min(Math.max(request.limit, 0), maxListed);
     const topics: ListedTopic[] = [];
     // Merge repeated topics, because each partition can list thousands of records.
-    for (const [name, entries] of grouped(request.topics ?? localSchedulePartitions(broker, access), (topic) => topic.name)) {
+    for (const [name, entries] of Map.groupBy(request.topics ?? localSchedulePartitions(broker, access), (topic) => topic.name)) {
       const isAllowed = access.allows(describeTopic, name);
       // The failure reasons of pending records need more than DESCRIBE, because a reason can name a producer's principal and
       // describe its target topic.
@@ -140,7 +139,7 @@ interface Change extends Pick<RequestContext, 'connection'> {
 
 /** Protection guards against a purge. Dropping one record does no more than a producer's cancellation. */
 function findProtectedPurges(broker: BrokerServices, { topics }: AlterScheduledRecordsRequest): Promise<Map<string, ApiError>> {
-  const purged = [...grouped(topics, ({ name }) => name)].flatMap(([name, entries]) => {
+  const purged = [...Map.groupBy(topics, ({ name }) => name)].flatMap(([name, entries]) => {
     const count = entries.flatMap(({ partitions }) => partitions).reduce((sum, { offsets }) => sum + offsets.length, 0);
     return count > 1 ? [name] : [];
   });
