@@ -4,6 +4,7 @@
  *
  * The list is kept as the text that the share coordinator stores, which takes a tenth of the memory of objects. It is a JSON
  * array of numbers: the first known offset, and then each range's distance from the previous one, its length and its outcome.
+ * Once a withdrawn job has been forgotten, a last number is the offset after the newest such job.
  */
 import type { Offset } from '@jackdaw/base';
 import { shareRecordOutcomes, type ShareRecordOutcome } from '@jackdaw/protocol';
@@ -20,6 +21,8 @@ interface OutcomeList {
   readonly knownFrom: Offset;
   /** Ascending. A finished job in none of them has completed. */
   readonly ranges: readonly OutcomeRange[];
+  /** The offset after the newest withdrawn job that is no longer in `ranges`, or 0. */
+  readonly forgottenWithdrawalsEnd: Offset;
 }
 
 const maxRanges = 1_000;
@@ -40,6 +43,11 @@ export class JobOutcomes {
     return this.#text !== null;
   }
 
+  /** A finished job below this offset may have been withdrawn, although its outcome is unknown. */
+  get forgottenWithdrawalsEnd(): Offset {
+    return decode(this.#text).forgottenWithdrawalsEnd;
+  }
+
   /** What the next write must carry. Every write repeats a change until one of them has succeeded. */
   get unwritten(): StoredOutcomes | null {
     return this.#version > this.#writtenVersion ? { outcomes: this.#text, outcomesVersion: this.#version } : null;
@@ -51,7 +59,8 @@ export class JobOutcomes {
 
   /** Starts the list. `finished` has the ascending ranges from the start offset on whose jobs have already ended. */
   start(startOffset: Offset, finished: readonly OffsetRange[]): void {
-    this.#store({ knownFrom: startOffset, ranges: finished.map((range) => ({ ...range, outcome: 'unknown' })) });
+    const ranges = finished.map((range): OutcomeRange => ({ ...range, outcome: 'unknown' }));
+    this.#store({ knownFrom: startOffset, ranges, forgottenWithdrawalsEnd: 0 });
   }
 
   /** Sets the outcome of ranges that do not overlap each other. It does nothing until the list has been started. */
@@ -60,7 +69,7 @@ export class JobOutcomes {
     const list = decode(this.#text);
     const added = ranges.map(({ firstOffset, lastOffset }) => ({ firstOffset, lastOffset, outcome })).sort(byOffset);
     const kept = list.ranges.flatMap((range) => without(range, added));
-    this.#store({ knownFrom: list.knownFrom, ranges: [...kept, ...added].sort(byOffset) });
+    this.#store({ ...list, ranges: [...kept, ...added].sort(byOffset) });
   }
 
   /** Returns a function that gives the outcome of a range that starts at an offset, provided that its jobs have finished. */
@@ -74,7 +83,7 @@ export class JobOutcomes {
     };
   }
 
-  #store({ knownFrom, ranges }: OutcomeList): void {
+  #store({ knownFrom, ranges, forgottenWithdrawalsEnd }: OutcomeList): void {
     const joined: OutcomeRange[] = [];
     for (const { firstOffset, lastOffset, outcome } of ranges) {
       if (lastOffset < knownFrom) continue;
@@ -85,8 +94,11 @@ export class JobOutcomes {
     let count = maxRanges;
     do {
       const dropped = joined.at(-count - 1);
+      const firstKept = dropped === undefined ? knownFrom : dropped.lastOffset + 1;
+      const forgotten = ranges.findLast(({ outcome, firstOffset }) => outcome === 'withdrawn' && firstOffset < firstKept);
       this.#text = encode({
-        knownFrom: dropped === undefined ? knownFrom : dropped.lastOffset + 1,
+        knownFrom: firstKept,
+        forgottenWithdrawalsEnd: Math.max(forgottenWithdrawalsEnd, Math.min((forgotten?.lastOffset ?? -1) + 1, firstKept)),
         ranges: joined.slice(-count),
       });
       count >>= 1;
@@ -112,13 +124,14 @@ function without(range: OutcomeRange, holes: readonly OffsetRange[]): OutcomeRan
   return parts;
 }
 
-function encode({ knownFrom, ranges }: OutcomeList): string {
+function encode({ knownFrom, ranges, forgottenWithdrawalsEnd }: OutcomeList): string {
   const numbers = [knownFrom];
   let nextOffset = knownFrom;
   for (const range of ranges) {
     numbers.push(range.firstOffset - nextOffset, lengthOf(range), shareRecordOutcomes.indexOf(range.outcome));
     nextOffset = range.lastOffset + 1;
   }
+  if (forgottenWithdrawalsEnd > 0) numbers.push(forgottenWithdrawalsEnd);
   return JSON.stringify(numbers);
 }
 
@@ -126,8 +139,9 @@ function encode({ knownFrom, ranges }: OutcomeList): string {
 function decode(text: string | null): OutcomeList {
   const numbers = text?.slice(1, -1).split(',').map(Number) ?? [];
   const [knownFrom = 0] = numbers;
-  if (numbers.length % 3 !== 1 || !numbers.every((number) => Number.isSafeInteger(number) && number >= 0))
-    return { knownFrom: Number.MAX_SAFE_INTEGER, ranges: [] };
+  if (numbers.length % 3 === 0 || !numbers.every((number) => Number.isSafeInteger(number) && number >= 0))
+    return { knownFrom: Number.MAX_SAFE_INTEGER, ranges: [], forgottenWithdrawalsEnd: 0 };
+  const [forgottenWithdrawalsEnd = 0] = numbers.length % 3 === 2 ? numbers.splice(-1) : [];
   const ranges: OutcomeRange[] = [];
   for (let index = 1, nextOffset = knownFrom; index < numbers.length; index += 3) {
     const [distance = 0, length = 0, code = 0] = numbers.slice(index, index + 3);
@@ -135,5 +149,5 @@ function decode(text: string | null): OutcomeList {
     nextOffset = firstOffset + length;
     ranges.push({ firstOffset, lastOffset: nextOffset - 1, outcome: shareRecordOutcomes[code] ?? 'unknown' });
   }
-  return { knownFrom, ranges };
+  return { knownFrom, ranges, forgottenWithdrawalsEnd };
 }

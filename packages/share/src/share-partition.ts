@@ -610,6 +610,11 @@ export class SharePartition {
     return this.#outcomes.reader();
   }
 
+  /** A finished record below this offset may have been removed before its first delivery, although its outcome is unknown. */
+  get forgottenWithdrawalsEnd(): Offset {
+    return this.#outcomes.forgottenWithdrawalsEnd;
+  }
+
   /** Precedes every change that can finish a record. */
   #maybeStartOutcomes(): void {
     if (this.#outcomes.isStarted || this.#keepsOutcomes?.() !== true) return;

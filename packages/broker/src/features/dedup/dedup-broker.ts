@@ -5,14 +5,17 @@ import type { Partition } from '../../core/replica/partition.ts';
 import type { TopicConfigs } from '../../core/replica/topic-configs.ts';
 import type { RecordCopier } from '../delivery/record-copier.ts';
 
+/** `unknown` means that the partition has forgotten the job's outcome, and also some removals at this offset or later. */
+export type IdState = 'taken' | 'free' | 'unknown';
+
 /** How far a queue's workers have come in one partition. It may be outdated after an await. */
 export interface JobProgress {
   /** All jobs below this offset are finished. */
   readonly startOffset: Offset;
   /** True if the job has completed, was removed or is a dead letter. */
   isFinished(offset: Offset): boolean;
-  /** True if the job was removed before its first attempt, which frees its id. */
-  isWithdrawn(offset: Offset): boolean;
+  /** Whether the job's id is free, because the job was removed before its first attempt. */
+  idStateOf(offset: Offset): IdState;
 }
 
 export interface QueueProgress {

@@ -19,7 +19,7 @@ import {
 import { accepted, rejected, type CheckResult, type ValidatedBatch } from '../../core/append/append-check.ts';
 import type { AppendProgress } from '../../core/append/append-result.ts';
 import type { Leadership, LeaderTask } from '../host/leader-tasks.ts';
-import type { DedupBroker, JobProgress } from './dedup-broker.ts';
+import type { DedupBroker, IdState, JobProgress } from './dedup-broker.ts';
 import { HeldIds } from './held-ids.ts';
 import { bytesOfId, IdIndex } from './id-index.ts';
 import { findWindowStart, loadIds } from './load-ids.ts';
@@ -47,6 +47,9 @@ const reloadBackoffMs = 5_000;
 /** Loaded ids may overdraw the pool by this fraction, so that two brokers can take over the full pool of a third. */
 const loadOverdraft = 1 / 2;
 const memoryRemedy = 'Add fewer ids, or lower jackdaw.dedup.window.ms.';
+const uncertainIdMessage =
+  'nothing was added, because the leader no longer knows whether the last job with this id ran or was removed; use another ' +
+  'id, call replace, or wait until the id window has ended';
 const unknownProgress = rejected(ErrorCode.LEADER_NOT_AVAILABLE, 'the leader does not know yet which jobs are finished');
 
 export class DedupLeader implements LeaderTask {
@@ -61,6 +64,11 @@ export class DedupLeader implements LeaderTask {
   /** Memory is charged to the topic, because the log does not say which user wrote an id. */
   readonly #owner: string;
   #index: IdIndex;
+  /**
+   * The ids of which a load could not tell whether a removal has freed them. A producer gets an error for one, and a delayed job
+   * is stored, because its producer has been told that it was added.
+   */
+  #uncertain: IdIndex;
   #held = new HeldIds();
   #retries = new RetryIds();
   /** Set by the first id that must be held. Only then does a load read all unfinished jobs, however old. */
@@ -92,6 +100,7 @@ export class DedupLeader implements LeaderTask {
     this.#keying = scope !== 'key' ? 'none' : isSchedule ? 'allButCancellations' : 'all';
     this.#freesIds = !isSchedule && windowMs > 0 && (scope === 'queue' || scope === 'key');
     this.#index = this.#newIndex();
+    this.#uncertain = this.#newIndex();
   }
 
   /** `records` are the uncompressed records of a valid batch. */
@@ -104,7 +113,7 @@ export class DedupLeader implements LeaderTask {
     if (!this.#freesIds) return;
     const progress = this.#broker.queues.loadedProgressOf(this.#leadership.replica);
     if (this.#state.kind !== 'loaded' || progress === null) return this.reload();
-    if (!progress.isWithdrawn(offset)) return;
+    if (progress.idStateOf(offset) === 'taken') return;
     this.#indexLastAccepted();
     const index = this.#index;
     await loadIds(this.#leadership, this.#broker, {
@@ -166,7 +175,9 @@ export class DedupLeader implements LeaderTask {
       const isRecent = id !== null && (isRetry ? this.#retries.has(id) : hasWindow && this.#index.has(id, nowMs));
       const isTaken = isRecent || (id !== null && (this.#held.has(id) || pendingIds?.has(id) === true));
       const isExempt = isRedriven || (isDelivery && (marker === idMarkers.replacement || id === null));
-      const message = isExempt ? null : problemOf(recordId, id === null ? undefined : isReleased.get(id), isTaken);
+      const isUncertain = !isDelivery && id !== null && this.#uncertain.bytes > 0 && this.#uncertain.has(id, nowMs);
+      const state = isTaken ? 'taken' : isUncertain ? 'unknown' : 'free';
+      const message = isExempt ? null : problemOf(recordId, id === null ? undefined : isReleased.get(id), state);
       if (message !== null && errors.push({ batchIndex, message }) === maxRecordErrors) break;
       if (message !== null || id === null) continue;
       isReleased.set(id, isRelease);
@@ -289,6 +300,7 @@ export class DedupLeader implements LeaderTask {
     if (id === null) return;
     if (isRelease) {
       this.#index.release(id);
+      this.#uncertain.release(id);
       return this.#held.delete(id);
     }
     // A load can read far more than the window. The index rounds times up to seconds.
@@ -301,15 +313,18 @@ export class DedupLeader implements LeaderTask {
     const isInWindow = this.#windowMs > 0 && ageMs <= this.#windowMs;
     const offset = baseOffset + batchIndex;
     if (isInWindow && marker !== idMarkers.redriven && !id.startsWith(overlapIdPrefix)) {
-      if (progress?.isWithdrawn(offset) === true) this.#index.release(id);
-      else this.#index.add(id, storedMs);
+      const state = progress?.idStateOf(offset) ?? 'taken';
+      if (state === 'taken') this.#index.add(id, storedMs);
+      else this.#index.release(id);
+      if (state === 'unknown') this.#uncertain.add(id, storedMs);
+      else if (this.#uncertain.bytes > 0) this.#uncertain.release(id);
     }
     if (this.#holdsIds && this.#mustHold(id) && progress?.isFinished(offset) !== true) this.#held.add(id, offset);
   }
 
   /** Charges the index and `extraBytes` to the pool, and keeps the expiry timer running while anything is charged. */
   #charge(extraBytes: number): void {
-    const bytes = this.#index.bytes + this.#held.bytes + this.#retries.bytes + extraBytes;
+    const bytes = this.#index.bytes + this.#uncertain.bytes + this.#held.bytes + this.#retries.bytes + extraBytes;
     this.#memory.ledger.add(this.#owner, bytes - this.#chargedBytes);
     this.#chargedBytes = bytes;
     if (bytes > 0) this.#expireIn(expiryIntervalMs);
@@ -319,7 +334,8 @@ export class DedupLeader implements LeaderTask {
     this.#timer ??= this.#broker.timers.setTimer(delayMs, () => {
       this.#indexLastAccepted();
       this.#timer = null;
-      if (this.#index.expire(this.#broker.clock.wallMs(), maxExpiredPerTurn)) this.#expireIn(1);
+      for (const index of [this.#index, this.#uncertain])
+        if (index.expire(this.#broker.clock.wallMs(), maxExpiredPerTurn)) this.#expireIn(1);
       this.#retries.expire(this.#broker.clock.wallMs());
       if (this.#held.bytes > 0) this.#sweepHeld();
       this.#charge(0);
@@ -348,16 +364,18 @@ export class DedupLeader implements LeaderTask {
     this.#held = new HeldIds();
     this.#retries = new RetryIds();
     this.#index = this.#newIndex();
+    this.#uncertain = this.#newIndex();
     this.#lastAccepted = null;
     this.#charge(0);
   }
 }
 
 /** `isReleased` is undefined unless an earlier record of the same batch has the id. */
-function problemOf({ id, isRelease }: RecordId, isReleased: boolean | undefined, isTaken: boolean): string | null {
+function problemOf({ id, isRelease }: RecordId, isReleased: boolean | undefined, state: IdState): string | null {
   if (id === null) return `${dedupIdHeader} must have 1 to ${maxIdBytes} bytes`;
   if (isRelease || isReleased === true) return null;
   // This is no duplicate yet, because the earlier record is rejected along with the batch.
   if (isReleased === false) return `an earlier record of the batch has the same ${dedupIdHeader}; send only one of them`;
-  return isTaken ? duplicateIdMessage : null;
+  if (state === 'unknown') return uncertainIdMessage;
+  return state === 'taken' ? duplicateIdMessage : null;
 }

@@ -19,6 +19,7 @@ const maxReadBytes = 256 * 1024;
 
 export interface IdLoad {
   readonly fromOffset: Offset;
+  /** Batches are read whole, so `onId` also gets the ids that share a batch with the ends of the range. */
   readonly endOffset: Offset;
   readonly readIds: (records: Uint8Array) => Iterable<RecordId>;
   /** Called in log order. The log has no append times, so `storedMs` is the producer's timestamp. */
@@ -54,13 +55,15 @@ export async function loadIds(leadership: Leadership, broker: DedupBroker, load:
   for (let offset = load.fromOffset; offset < load.endOffset && load.shouldContinue();) {
     const read = await readBothTiers(leadership, {
       fetchOffset: offset,
-      maxOffset: load.endOffset,
-      maxBytes: maxReadBytes,
+      // A read omits a batch that extends beyond this offset, and `endOffset` may be inside one.
+      maxOffset: replica.bounds.logEndOffset,
+      maxBytes: load.endOffset - offset === 1 ? 1 : maxReadBytes,
       minOneBatch: true,
     });
     if (isError(read)) throw new Error(`failed to read ${replica.name} at offset ${offset}: ${errorName(read)}`);
     if (read.kind === 'corrupt') throw new Error(`${replica.name} is corrupt at offset ${read.baseOffset}`);
     for (const batch of dataBatches(read.kind === 'data' ? read.chunks : [])) {
+      if (batchBaseOffset(batch, 0) >= load.endOffset) return;
       const storedMs = Math.min(batchMaxTimestamp(batch, 0), broker.clock.wallMs());
       await broker.copier.withRecords(batch, broker.topicConfigs.decompressionCeilingBytes, (records) => {
         for (const id of load.readIds(records)) load.onId(id, storedMs, batchBaseOffset(batch, 0));

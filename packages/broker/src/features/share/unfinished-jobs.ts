@@ -12,7 +12,7 @@ import type { SharePartition } from '@jackdaw/share';
 import type { Partition } from '../../core/replica/partition.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
 import type { ShareStateClient } from '../../core/share-state/share-state-client.ts';
-import type { JobProgress, QueueProgress } from '../dedup/dedup-broker.ts';
+import type { IdState, JobProgress, QueueProgress } from '../dedup/dedup-broker.ts';
 import type { BrokerFeature } from '../host/broker-feature.ts';
 import { jobIdScopeIn } from '../delivery/id-scope.ts';
 import type { SharePartitions } from './share-partitions.ts';
@@ -93,7 +93,7 @@ export class UnfinishedJobs implements BrokerFeature, QueueProgress {
     const [startOffset = null] = await this.#fetchStartOffsets(topicName, [replica]);
     if (startOffset === null) return null;
     if (startOffset < 0)
-      return { startOffset: 0, isFinished: (offset) => offset < replica.bounds.logStartOffset, isWithdrawn: () => false };
+      return { startOffset: 0, isFinished: (offset) => offset < replica.bounds.logStartOffset, idStateOf: () => 'taken' };
     const leader = this.#options.partitions.open(topicName, { topicId, partition }, noOwner);
     if (leader === null || isError(leader)) return null;
     const progress = await leader.inspect(progressOf);
@@ -138,7 +138,11 @@ export class UnfinishedJobs implements BrokerFeature, QueueProgress {
 function progressOf(state: SharePartition): JobProgress {
   const { statuses } = state;
   let outcomeAt: ReturnType<SharePartition['outcomeReader']> | undefined;
-  const isWithdrawn = (offset: Offset): boolean => (outcomeAt ??= state.outcomeReader())(offset).outcome === 'withdrawn';
+  let forgottenEnd: Offset | undefined;
   const isFinished = (offset: Offset): boolean => ['finished', 'dying'].includes(statuses.at(offset).state);
-  return { startOffset: statuses.startOffset, isFinished, isWithdrawn };
+  const idStateOf = (offset: Offset): IdState => {
+    if (offset < (forgottenEnd ??= state.forgottenWithdrawalsEnd)) return isFinished(offset) ? 'unknown' : 'taken';
+    return (outcomeAt ??= state.outcomeReader())(offset).outcome === 'withdrawn' ? 'free' : 'taken';
+  };
+  return { startOffset: statuses.startOffset, isFinished, idStateOf };
 }
