@@ -81,7 +81,10 @@ const discardsPerSweep = offsetsPerRange / 4;
 export class SchedulePartition {
   readonly overtaken = new OvertakenSpans();
   readonly repeating = new RepeatingRecords();
+  /** The offsets of the cancellations that have removed a record. */
   readonly cancellations = new RecentCancellations();
+  /** The offsets of the records that an operator has dropped. */
+  readonly #drops = new RecentCancellations();
   readonly #options: SchedulePartitionOptions;
   readonly #rate: DeliveryRate;
   readonly #routes = new Map<string, OpenRoute>();
@@ -206,6 +209,11 @@ export class SchedulePartition {
   /** Whether an undelivered record has this `deliver-id`. */
   isPending(id: string): boolean {
     return this.#offsetsWith(id).length > 0;
+  }
+
+  /** Whether an operator has dropped the record, or null if that is no longer known. */
+  wasDropped(offset: Offset): boolean | null {
+    return offset < this.#firstOffset ? null : this.#drops.has(offset);
   }
 
   /** Returns the undelivered records that a record with this id replaces. A plain id matches the keyed ids of all keys. */
@@ -375,6 +383,7 @@ export class SchedulePartition {
    */
   cancel(offsets: readonly Offset[]): void {
     for (const offset of offsets) {
+      this.#drops.add(offset);
       // A repeating record is cancelled by the replay, in the same order as its copies.
       if (this.repeating.at(offset) !== undefined) continue;
       this.#discard(offset);
@@ -548,6 +557,7 @@ export class SchedulePartition {
 
   #onCancelled({ offsets }: CancelledNote): void {
     for (const offset of offsets) {
+      this.#drops.add(offset);
       const repeating = this.repeating.at(offset);
       if (repeating !== undefined) this.#endRepetition(repeating);
     }

@@ -183,7 +183,10 @@ export interface ScheduledRecordsChange {
 
 export const mayHaveSucceeded = '. An earlier attempt failed in transit, and may have succeeded';
 
-/** Returns one outcome per record, named PARTITION:OFFSET. A record that is not pending yields INVALID_RECORD_STATE. */
+/**
+ * Returns one outcome per record, named PARTITION:OFFSET. A record that is not pending yields INVALID_RECORD_STATE, unless this
+ * call has dropped it with a request whose response was lost.
+ */
 export async function alterScheduledRecords(
   cluster: Cluster,
   { action, topic, records }: ScheduledRecordsChange,
@@ -219,8 +222,11 @@ async function changePartition(cluster: Cluster, { action, topic, partition, off
     expectSuccess(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, result?.errorMessage);
     const rejected = new Map(result?.refused.map((one) => [one.offset, one]));
     return offsets.map((offset) => {
-      const { errorCode = 0, errorMessage = null } = rejected.get(offset) ?? {};
-      const more = attempts > 1 && errorCode !== 0 ? mayHaveSucceeded : '';
+      const { errorCode = 0, errorMessage = null, wasDropped = -1 } = rejected.get(offset) ?? {};
+      const isResent = attempts > 1 && errorCode !== 0;
+      if (isResent && action === 'drop' && wasDropped === 1) return outcomeOf(nameOf(offset), ErrorCode.NONE, null);
+      const hasFailed = wasDropped === (action === 'drop' ? 0 : 1);
+      const more = isResent && !hasFailed ? mayHaveSucceeded : '';
       return outcomeOf(nameOf(offset), errorCode, `${errorMessage ?? ''}${more}`);
     });
   };

@@ -118,7 +118,13 @@ export const alterScheduledRecordsResponse = message(
         errorCode: int16,
         errorMessage: nullable(string),
         /** The requested records that are not pending. All others succeeded, unless the partition has an error. */
-        refused: array({ offset: int64, errorCode: int16, errorMessage: nullable(string) }),
+        refused: array({
+          offset: int64,
+          errorCode: int16,
+          errorMessage: nullable(string),
+          /** 1 if an earlier request has dropped the record, 0 if none has, and −1 if that is unknown. */
+          wasDropped: tagged(ownTag, withDefault(int8, -1)),
+        }),
       }),
     }),
   },

@@ -23,13 +23,15 @@ export interface RejectedRecord {
   readonly offset: Offset;
   readonly errorCode: ErrorCode;
   readonly errorMessage: string;
+  /** 1 if an earlier request has dropped the record, 0 if none has, and −1 if that is unknown. */
+  readonly wasDropped?: number;
 }
 
 export interface Decision {
   readonly rejected: readonly RejectedRecord[];
   /**
-   * The operator's decision (to deliver or drop records) takes effect once the log is replicated up to this offset. 0 if nothing
-   * was written.
+   * The operator's decision (to deliver or drop records) takes effect once the log is replicated up to this offset. 0 if there is
+   * nothing to wait for.
    */
   readonly endOffset: Offset;
 }
@@ -140,7 +142,10 @@ export class WaitingRecords {
     const rejected = requested.flatMap((offset) => {
       return found.get(offset) === 'waiting' ? [] : [this.#rejectionOf(offset, found.has(offset))];
     });
-    if (waiting.length === 0) return { rejected, endOffset: 0 };
+    if (waiting.length === 0) {
+      // A client that retries takes an earlier drop as its success, so that drop must be committed first.
+      return { rejected, endOffset: rejected.some(({ wasDropped }) => wasDropped === 1) ? replica.bounds.logEndOffset : 0 };
+    }
     const appendError = leader.checkAppend(-1);
     if (appendError !== ErrorCode.NONE) return appendError;
     // A queue's repeating job keeps its schedule. It gets an extra occurrence, unless it has one that is not delivered yet.
@@ -180,7 +185,8 @@ export class WaitingRecords {
     const errorMessage = isLeaving
       ? `the record at offset ${offset} of ${name} is being delivered`
       : `there is no pending record at offset ${offset} of ${name}; it may have been delivered, replaced or dropped`;
-    return { offset, errorCode: ErrorCode.INVALID_RECORD_STATE, errorMessage };
+    const wasDropped = isLeaving ? 0 : Number(this.#options.state().wasDropped(offset) ?? -1);
+    return { offset, errorCode: ErrorCode.INVALID_RECORD_STATE, errorMessage, wasDropped };
   }
 
   /** Waits until a new leader has replayed the partition. */
