@@ -4,6 +4,7 @@
  * In a schedule topic, such a record goes to its id's partition. An earlier record with the id can be in any other partition, if
  * partitions were added or release 0.8.0 accepted it. So once the record is acknowledged, the others each get a cancellation.
  */
+import { broadcastHeader } from '@jackdaw/protocol';
 import { describeIds } from './admin/describe-ids.ts';
 import type { Cluster } from './cluster.ts';
 import { UnsupportedError } from './errors.ts';
@@ -69,8 +70,10 @@ export class ScheduleRouter {
     const { topic } = record;
     const { partitions } = this.#cluster.cachedTopic(topic) ?? (await this.#cluster.topic(topic));
     const partition = partitionForKey(id, partitions.length);
-    const delivery = await this.#producer.send({ ...record, partition });
-    const cancellation = isCancellation(record) ? record : { topic, value: null, headers: [{ key: idHeader, value: id }] };
+    const cancels = isCancellation(record);
+    const unmarked = cancels ? record : { topic, value: null, headers: [{ key: idHeader, value: id }] };
+    const cancellation = { ...unmarked, headers: [...(unmarked.headers ?? []), broadcastHeader] };
+    const delivery = await this.#producer.send({ ...(cancels ? cancellation : record), partition });
     const others = Array.from({ length: await this.#countPartitions(topic) }, (_, i) => i).filter((one) => one !== partition);
     await Promise.all(others.map((other) => this.#producer.send({ ...cancellation, partition: other })));
     return delivery;

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { errorMessageOf, limitTable, pushAll } from '@jackdaw/base';
 import { jobHeaders, maxJobAttempts, maxJobTimeoutMs, toCount, toDurationMs } from '@jackdaw/client';
-import { dedupIdHeader, skipOverlapHeader } from '@jackdaw/protocol';
+import { broadcastHeader, dedupIdHeader, skipOverlapHeader } from '@jackdaw/protocol';
 import type { AddOptions, JobOptions, RepeatOptions, ReplaceOptions } from './api.ts';
 import { checkOptionNames, shown } from './check-arguments.ts';
 import { encodeData, encodeHeaders, type JobHeader } from './job-record.ts';
@@ -29,7 +29,7 @@ const maxIdLength = limitTable.deliverIdLength.value;
 const maxBackoffHeaderMs = 10 ** 15 - 1;
 /**
  * The brokers do not index the generated id of a delayed job, because it would take seven times the memory of the job itself.
- * Such a UUID ends like this, so that `cancel` and `replace` can reject it instead of missing the job.
+ * Such a UUID ends like this, so that `cancel` can search for the job, and `replace` can reject the id instead of missing it.
  */
 const unindexedSuffix = 'de1a7ed0';
 
@@ -87,7 +87,7 @@ export function jobToRepeat(topic: string, id: string, data: unknown, options: R
  * `add` with it is not taken for a duplicate.
  */
 export function jobsToCancel(id: string): OutgoingJob[] {
-  checkIndexedId(id);
+  checkId(id, 'The id');
   const delayed = cancellationOf(id, ['deliver-id', dedupIdHeader]);
   const repeating = cancellationOf(repeatPrefix + id);
   return repeatPrefix.length + id.length > maxIdLength ? [delayed] : [delayed, repeating];
@@ -95,7 +95,7 @@ export function jobsToCancel(id: string): OutgoingJob[] {
 
 /** Returns the record that cancels the pending one with this `deliver-id` in a partition. Each header gets the id. */
 export function cancellationOf(id: string, headerNames: readonly string[] = ['deliver-id']): OutgoingJob {
-  const headers = headerNames.map((key) => ({ key, value: id }));
+  const headers = [...headerNames.map((key) => ({ key, value: id })), broadcastHeader];
   return { id, key: null, value: null, headers, isScheduled: true, isDeduplicated: false, jackdawFeature: null };
 }
 
@@ -175,11 +175,16 @@ function checkId(id: unknown, name: string, maxLength = maxIdLength): void {
   }
 }
 
+/** Whether `add` has generated this id for a delayed job. */
+export function isUnindexedId(id: string): boolean {
+  return id.endsWith(unindexedSuffix);
+}
+
 function checkIndexedId(id: string): void {
   checkId(id, 'The id');
-  if (!id.endsWith(unindexedSuffix)) return;
+  if (!isUnindexedId(id)) return;
   throw new RangeError(
-    `The id ${shown(id)} was generated, so its job cannot be cancelled or replaced. Add such jobs with a jobId.`,
+    `The id ${shown(id)} was generated, so its job cannot be replaced. Remove it and add another, or add such jobs with a jobId.`,
   );
 }
 

@@ -118,13 +118,16 @@ export class JobWriter {
   replace(job: OutgoingJob, signal: Signal): Promise<unknown> {
     return this.#exclusively(job.id, async () => {
       const topic = await this.#fetchTopic();
-      const scope = job.key === null ? null : (await this.#scheduleIds.get()).jobIdScope;
+      const { jobIdScope: scope } = await this.#scheduleIds.get();
       const partition = hashPartition(scope === 'queue' ? job.id : (job.key ?? job.id), topic);
       // In an ordered queue, a cancellation with a key spares the jobs of other keys.
       const cancellation = { ...cancellationOf(job.id), key: job.key };
       // Cancel first. Otherwise two processes that choose different partitions could cancel each other's job.
       await this.#writeTo(partitionsExcept(topic, partition), cancellation, signal);
-      await this.#writeTo([partition], job, topic.partitions.length === 1 ? signal : undefined);
+      // A job without a key does not replace those of an ordered queue's keys, so a cancellation precedes it in the same batch.
+      const records = scope === 'key' && job.key === null ? [cancellation, job] : [job];
+      const lastSignal = topic.partitions.length === 1 ? signal : undefined;
+      await Promise.all(records.map((record) => this.#writeTo([partition], record, lastSignal)));
     });
   }
 

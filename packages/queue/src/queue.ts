@@ -38,7 +38,7 @@ import { checkOptionNames, checkQueueName, checkSignal } from './check-arguments
 import { connectionOptionNames, toClientOptions } from './client-options.ts';
 import { parseDeclaration, warnAbout } from './declaration.ts';
 import { deletedTopic, findJobTopic } from './find-topic.ts';
-import { jobsToCancel, jobToAdd, jobToRepeat, jobToReplace, repeatPrefix } from './job-options.ts';
+import { isUnindexedId, jobsToCancel, jobToAdd, jobToRepeat, jobToReplace, repeatPrefix } from './job-options.ts';
 import { JobWriter } from './job-writer.ts';
 import { checkJobId, toJobInfo, toJobQuery } from './job-info.ts';
 import { unlessAborted } from './unless-aborted.ts';
@@ -133,7 +133,10 @@ export class Queue<Data = unknown> {
     return !isDuplicate;
   }
 
-  /** Replaces the delayed job with this id. If there is none, because it is already due or never existed, it adds one. */
+  /**
+   * Replaces the delayed job with this id. If there is none, because it is already due or never existed, it adds one. In an
+   * ordered queue, it replaces the job of the given key, or without a key those of all keys.
+   */
   async replace(jobId: string, data: Data, options: ReplaceOptions): Promise<void> {
     const job = jobToReplace(this.#topic, jobId, data, options);
     await this.#write(options.signal, (signal) => this.#writer.replace(job, signal));
@@ -149,12 +152,13 @@ export class Queue<Data = unknown> {
   }
 
   /**
-   * Cancels a delayed job by its `jobId`, or stops a repeating one. Resolves to false if there is none, as for a job that is
+   * Cancels a delayed job, or stops a repeating one. Resolves to false if there is none, as for a job that is
    * already waiting, which needs `remove`. Resolves to null if the brokers cannot say.
    */
   async cancel(jobId: string, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<boolean | null> {
     checkOptionNames(options, 'cancel', ['signal']);
     const cancellations = jobsToCancel(jobId);
+    if (isUnindexedId(jobId)) return await this.#write(options.signal, () => this.#manage(() => this.#admin.cancel(jobId)));
     return await this.#write(options.signal, (signal) => this.#writer.cancel(jobId, cancellations, signal));
   }
 

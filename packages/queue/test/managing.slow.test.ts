@@ -105,7 +105,9 @@ test('a delayed job can be cancelled, added again and replaced, and an invalid o
   const jobs = work(t, 'later');
   const delay = '1m';
   await other.cancel(await queue.add('cancelled', { jobId: 'cancelled', delay, key: 'k' }));
-  await assert.rejects(other.cancel(await queue.add('generated', { delay: '3000d' })), /was generated.*with a jobId/);
+  const generated = await queue.add('generated', { delay });
+  await assert.rejects(other.replace(generated, 'new', { delay }), /was generated.*with a jobId/);
+  assert.equal(await other.cancel(generated), true);
   await queue.add('old', { jobId: 'replaced', delay, key: 'k' });
   await other.replace('replaced', 'new', { delay: '2m' });
   await queue.add('duplicate', { jobId: 'replaced', delay });
@@ -121,7 +123,7 @@ test('a delayed job can be cancelled, added again and replaced, and an invalid o
     await cluster.waitForQueue('later');
     assert.deepEqual(dataOf(jobs), expected);
   }
-  assert.equal((await queue.counts()).delayed, 20);
+  assert.equal((await queue.counts()).delayed, 19);
 });
 
 test('a job keeps its id, key and headers through a redrive, and its dead letter has the error', async (t) => {

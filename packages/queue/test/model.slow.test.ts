@@ -17,14 +17,20 @@ const partitioners = {
   roundRobin: (_key: Buffer, count: number, sequence: number) => sequence % count,
 };
 
+const ids = ['a', 'b', 'c'];
 const step = fc.record({
-  action: fc.constantFrom('add', 'add', 'add', 'delay', 'delay', 'delay', 'cancel', 'remove', 'remove', 'produce', 'purge'),
-  id: fc.constantFrom('a', 'b', 'c'),
+  action: fc.oneof(
+    { weight: 5, arbitrary: fc.constantFrom('add', 'addBatch', 'delay', 'delay', 'remove', 'remove', 'replace') },
+    { weight: 2, arbitrary: fc.constantFrom('cancel', 'cancel', 'cancelGenerated', 'produce', 'purge') },
+  ),
+  id: fc.constantFrom(...ids),
   key: fc.constantFrom(undefined, 'ann', 'bob', 'cy'),
 });
 const scenario = fc.record({
   partitions: fc.integer({ min: 1, max: 5 }),
   ordered: fc.boolean(),
+  /** A connected worker keeps the leaders' state in memory, so they free an id without loading all of them again. */
+  startsWorkerFirst: fc.boolean(),
   partitioner: fc.constantFrom('murmur2', 'checksum', 'roundRobin'),
   steps: fc.array(step, { minLength: 30, maxLength: 30 }),
 });
@@ -33,12 +39,16 @@ interface ModelJob {
   readonly id: string;
   readonly key: string | undefined;
   readonly data: number;
+  /** A replacement runs even if its id is taken. */
+  readonly isReplacement?: boolean;
 }
 
 /** The model knows nothing of partitions. */
 class Model {
   waiting: ModelJob[] = [];
   delayed: ModelJob[] = [];
+  /** The delayed jobs whose ids are taken, including those that have been replaced. */
+  #delayedIds: ModelJob[] = [];
   /** After a cancellation, the next delayed job with the id runs even if another has the id. */
   readonly cancelled = new Set<string>();
   readonly #isOrdered: boolean;
@@ -53,7 +63,21 @@ class Model {
     return true;
   }
 
+  delay(job: ModelJob): boolean {
+    if (!this.add(this.#delayedIds, job)) return false;
+    this.delayed = [...this.delayed.filter((one) => !this.#isTaken([one], job)), job];
+    return true;
+  }
+
+  replace(job: ModelJob): void {
+    const coversAllKeys = this.#isOrdered && job.key === undefined;
+    if (coversAllKeys) this.cancelled.add(job.id);
+    const kept = this.delayed.filter((one) => (coversAllKeys ? one.id !== job.id : !this.#isTaken([one], job)));
+    this.delayed = [...kept, { ...job, isReplacement: true }];
+  }
+
   cancel(id: string): boolean {
+    this.#delayedIds = this.#delayedIds.filter((job) => job.id !== id);
     const count = this.delayed.length;
     this.cancelled.add(id);
     this.delayed = this.delayed.filter((job) => job.id !== id);
@@ -64,11 +88,17 @@ class Model {
     const found = [...this.waiting, ...this.delayed].some(isRemoved);
     this.waiting = this.waiting.filter((job) => !isRemoved(job));
     this.delayed = this.delayed.filter((job) => !isRemoved(job));
+    this.#delayedIds = this.#delayedIds.filter((job) => !isRemoved(job));
     return found;
   }
 
   jobsThatRun(): ModelJob[] {
-    return [...this.waiting, ...this.delayed.filter((job) => this.cancelled.has(job.id) || !this.#isTaken(this.waiting, job))];
+    return [
+      ...this.waiting,
+      ...this.delayed.filter(
+        (job) => job.isReplacement === true || this.cancelled.has(job.id) || !this.#isTaken(this.waiting, job),
+      ),
+    ];
   }
 
   #isTaken(jobs: readonly ModelJob[], { id, key }: ModelJob): boolean {
@@ -76,7 +106,7 @@ class Model {
   }
 }
 
-for (const [index, { partitions, ordered, partitioner, steps }] of (
+for (const [index, { partitions, ordered, startsWorkerFirst, partitioner, steps }] of (
   await fc.sample(scenario, { seed: 1, numRuns: 12 })
 ).entries()) {
   test(`model ${index}: ${ordered ? 'an ordered' : 'a'} queue with ${partitions} partition(s), and ${partitioner}`, async (t) => {
@@ -84,12 +114,39 @@ for (const [index, { partitions, ordered, partitioner, steps }] of (
     const queue = new Queue<number>(name, { brokers });
     t.after(() => queue.close());
     await queue.create({ partitions, ordered, idWindow: '1d' });
+    const ran: number[] = [];
+    const startWorker = (): void => {
+      const worker = new Worker<number>(name, ({ data }) => ran.push(data), { brokers, concurrency: 10 });
+      t.after(() => worker.close());
+    };
+    if (startsWorkerFirst) {
+      await queue.pause();
+      await cluster.waitFor('the pause', async () => (await queue.counts()).paused === true);
+      startWorker();
+      await cluster.waitFor('the worker', async () => (await queue.counts()).workers === 1);
+    }
     const model = new Model(ordered);
     for (const [data, { action, id, key }] of steps.entries()) {
       const [job, what] = [{ id, key, data }, `step ${data}: ${action} ${id} with the key ${key}`];
       if (action === 'add') assert.equal(await queue.addIfNew(data, { jobId: id, key }), model.add(model.waiting, job), what);
-      if (action === 'delay')
-        assert.equal(await queue.addIfNew(data, { jobId: id, key, delay: '10m' }), model.add(model.delayed, job), what);
+      if (action === 'delay') assert.equal(await queue.addIfNew(data, { jobId: id, key, delay: '10m' }), model.delay(job), what);
+      if (action === 'addBatch') {
+        const jobs = ids.map((one, position) => ({ id: one, key, data: 100 * (position + 1) + data }));
+        const results = await Promise.all(jobs.map((one) => queue.addIfNew(one.data, { jobId: one.id, key })));
+        assert.deepEqual(
+          results,
+          jobs.map((one) => model.add(model.waiting, one)),
+          what,
+        );
+      }
+      if (action === 'replace') {
+        await queue.replace(id, data, { key, delay: '10m' });
+        model.replace(job);
+      }
+      if (action === 'cancelGenerated') {
+        const generated = await queue.add(data, { key, delay: '10m' });
+        assert.deepEqual([await queue.cancel(generated), await queue.cancel(generated)], [true, false], what);
+      }
       if (action === 'cancel') assert.equal(await queue.cancel(id), model.cancel(id), what);
       if (action === 'remove') {
         assert.equal(
@@ -110,9 +167,8 @@ for (const [index, { partitions, ordered, partitioner, steps }] of (
         model.waiting.push({ ...job, id: `other-${data}` });
       }
     }
-    const ran: number[] = [];
-    const worker = new Worker<number>(name, ({ data }) => ran.push(data), { brokers, concurrency: 10 });
-    t.after(() => worker.close());
+    if (startsWorkerFirst) await queue.resume();
+    else startWorker();
     cluster.advanceTime('11m');
     await cluster.waitForQueue(name);
     const expected = model.jobsThatRun();

@@ -24,7 +24,7 @@ import type { JobAction, JobPosition, JobQuery, JobScan, JobState, JobStore, Job
 import { NewestJobs } from './newest-jobs.ts';
 import { needsJackdaw, unknownQueue } from './queue-error.ts';
 import { QueuedJobs } from './queued-jobs.ts';
-import { ignoreDenial, mayHoldIds, releaseIds, type RemovedJob } from './release-ids.ts';
+import { findHeldIds, isWriteDenial, mayHoldIds, releaseIds, unfreedIdsError, type RemovedJob } from './release-ids.ts';
 import { ScheduledJobs } from './scheduled-jobs.ts';
 
 export interface JobAdminOptions extends Partial<PageReaderOptions> {
@@ -162,6 +162,13 @@ export class JobAdmin {
     return await this.#cluster.retrying(follow, { what: 'remove a job that is due' });
   }
 
+  /** Removes the delayed job with this id. Returns false if there is none, as for a job that has come due. */
+  async cancel(id: string): Promise<boolean> {
+    const scheduled = await this.#openScheduled();
+    const [job] = (await scheduled?.list({ id, limit: 1 })) ?? [];
+    return scheduled !== null && job !== undefined && (await scheduled.alter('remove', job.record));
+  }
+
   /** Like `alter`, but for exactly the job that a user has seen. */
   async alterAt(action: JobAction, record: JobPosition): Promise<boolean> {
     const queued = await this.#openQueued({ findsBlockers: false });
@@ -183,8 +190,8 @@ export class JobAdmin {
     const scheduled = await store?.purge(repeating, release);
     const unstarted = holdsIds ? await queued.listUnstarted() : [];
     const waiting = await queued.purge();
-    await release(unstarted).catch(ignoreDenial);
     const discarded = dead ? await this.#changeDeadLetters((store) => store.purge()) : 0;
+    await release(unstarted).catch((error: unknown) => this.#expectFreeIds(error, unstarted));
     return { ...none, ...scheduled, waiting, dead: discarded ?? 0 };
   }
 
@@ -274,8 +281,26 @@ export class JobAdmin {
       const copy = copies.find((one) => !queued.isOrdered || one.key === key);
       if (copy !== undefined) await queued.alter(action, copy.record);
       await this.#freeId({ id, key, partition: record.partition });
-    } else if (state === 'waiting' && attempts === 0) await this.#freeId({ id, key }).catch(ignoreDenial);
+    } else if (state === 'waiting' && attempts === 0) {
+      await this.#freeId({ id, key }).catch(async (error: unknown) => {
+        await this.#expectFreeIds(error, (await queued.hasJobId(record)) ? [job] : []);
+      });
+    }
     return true;
+  }
+
+  /** Handles a failed release of waiting jobs' ids. A missing ACL matters only if the schedule topic may hold one of them. */
+  async #expectFreeIds(releaseError: unknown, jobs: readonly RemovedJob[]): Promise<void> {
+    if (!isWriteDenial(releaseError)) throw releaseError;
+    if (jobs.length === 0) return;
+    const { scheduleTopic } = this.#names;
+    const ids = new Set(jobs.map(({ id }) => id));
+    const search = async (): Promise<Set<string>> => {
+      const source = await this.#findTopic(scheduleTopic);
+      return source === null ? new Set() : await findHeldIds(source, ids);
+    };
+    const held = (await search().catch(unlessDenied)) ?? ids;
+    if (held.size > 0) throw unfreedIdsError(scheduleTopic, held);
   }
 
   async #freeId(job: RemovedJob): Promise<void> {

@@ -139,6 +139,13 @@ export class QueuedJobs implements JobStore {
     return jobs;
   }
 
+  /** Whether the job was added with a `jobId`. */
+  async hasJobId({ partition, offset }: JobPosition): Promise<boolean> {
+    for await (const page of readRanges(this.#options, partition, [{ from: offset, to: offset + 1 }], () => true))
+      return page.some(([{ headers }]) => headers.some(({ key }) => key === dedupIdHeader));
+    return false;
+  }
+
   /** Removes the jobs that are not running, and returns their number. */
   async purge(): Promise<number> {
     let count = 0;

@@ -3,14 +3,16 @@
  * leaders of the job topic free theirs by themselves.
  */
 import { limitTable, utf8Encode } from '@jackdaw/base';
-import { dedupIdHeader, ErrorCode } from '@jackdaw/protocol';
+import { broadcastHeader, dedupIdHeader, ErrorCode } from '@jackdaw/protocol';
 import { describeIds } from '../admin/describe-ids.ts';
 import { listOffsets } from '../admin/offsets.ts';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
 import { partitionForKey } from '../murmur2.ts';
+import { headerText } from '../redrive/dead-letter.ts';
 import type { SendRecord } from '../redrive/redrive.ts';
+import { readRanges, type JobTopic } from './job-store.ts';
 
 export interface RemovedJob {
   readonly id: string;
@@ -22,12 +24,16 @@ export interface RemovedJob {
 /** A schedule topic takes a null value only as a cancellation. This name matches no job, so the record only releases the id. */
 const noJob = { key: 'deliver-id', value: 'jackdaw-release' };
 const maxConcurrentJobs = 5_000;
+/** A user who may write to no topic is already denied a producer id, with the cluster's error. */
 const denials: ReadonlySet<number> = new Set([ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.CLUSTER_AUTHORIZATION_FAILED]);
+
+export function isWriteDenial(error: unknown): boolean {
+  return error instanceof KafkaError && denials.has(error.code);
+}
 
 /** False if the topic has no id window, or no job was ever added with a delay. */
 export async function mayHoldIds(cluster: Cluster, { name: topic, partitions }: TopicMetadata): Promise<boolean> {
-  const { windowMs } = await cluster.retrying(() => describeIds(cluster, topic), { what: `check the id window of ${topic}` });
-  if (windowMs === 0) return false;
+  if ((await idWindowMsOf(cluster, topic)) === 0) return false;
   const ends = await listOffsets(
     cluster,
     partitions.map(({ partition }) => ({ topic, partition, at: 'latest' })),
@@ -43,7 +49,7 @@ export async function releaseIds(
   const hash = (text: string): number => partitionForKey(utf8Encode(text), partitions.length);
   const release = ({ id, key, partition: own }: RemovedJob): Promise<unknown>[] => {
     if (id.length > limitTable.deliverIdLength.value) return [];
-    const headers = [noJob, { key: dedupIdHeader, value: id }];
+    const headers = [noJob, { key: dedupIdHeader, value: id }, broadcastHeader];
     const holders = new Set([hash(id), hash(key ?? id), own ?? hash(id)]);
     return Array.from(holders, (partition) => send({ topic, partition, key, value: null, headers }));
   };
@@ -51,8 +57,37 @@ export async function releaseIds(
     await Promise.all(jobs.slice(first, first + maxConcurrentJobs).flatMap(release));
 }
 
-/** Removing a waiting job needs no access to the schedule topic, so the lack of it must not fail the call. */
-export function ignoreDenial(error: unknown): null {
-  if (error instanceof KafkaError && denials.has(error.code)) return null;
-  throw error;
+/** Returns those of the ids that the schedule topic still holds, according to its log. */
+export async function findHeldIds(source: JobTopic, ids: ReadonlySet<string>): Promise<Set<string>> {
+  const { cluster } = source.reader;
+  const { name: topic, partitions } = source.topic;
+  const timestamp = Math.max(Math.floor(cluster.options.platform.clock.wallMs() - (await idWindowMsOf(cluster, topic))), 0);
+  const held = new Set<string>();
+  for (const { partition } of partitions) {
+    const [start] = await listOffsets(cluster, [{ topic, partition, at: { timestamp } }]);
+    const [end] = await listOffsets(cluster, [{ topic, partition, at: 'latest' }], { isolationLevel: 'read_committed' });
+    if (start === undefined || end === undefined || start.offset < 0) continue;
+    const isHeld = new Map<string, boolean>();
+    for await (const page of readRanges(source, partition, [{ from: start.offset, to: end.offset }], () => true)) {
+      for (const [{ headers, value }] of page) {
+        const id = headerText(headers, dedupIdHeader);
+        if (id !== null && ids.has(id)) isHeld.set(id, value !== null);
+      }
+    }
+    for (const [id, isStillHeld] of isHeld) if (isStillHeld) held.add(id);
+  }
+  return held;
+}
+
+export function unfreedIdsError(topic: string, ids: ReadonlySet<string>): KafkaError {
+  const [first] = ids;
+  const more = ids.size > 1 ? ` and ${ids.size - 1} more` : '';
+  const message =
+    `the removal has succeeded, but ${topic} may still hold the id "${first}"${more}, so adding a delayed job with it can do ` +
+    `nothing until the id window ends. Freeing an id needs WRITE on ${topic}; with that ACL, call cancel with the id`;
+  return new KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, message);
+}
+
+async function idWindowMsOf(cluster: Cluster, topic: string): Promise<number> {
+  return (await cluster.retrying(() => describeIds(cluster, topic), { what: `check the id window of ${topic}` })).windowMs;
 }

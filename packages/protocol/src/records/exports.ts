@@ -57,6 +57,7 @@ export {
   overlapIdPrefix,
   skipOverlapHeader,
 } from './deduplication.ts';
+export { broadcastHeader } from './cancellations.ts';
 export { keyedId, keyedIdBytes, KeyedIds, plainId } from './keyed-ids.ts';
 export { encodeBatch, type BatchToWrite, type RecordHeader, type RecordToWrite } from './encode.ts';
 export { selectRecords } from './select-records.ts';
