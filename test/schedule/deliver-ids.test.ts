@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { apis, listScheduledRecords, partitionForKey, TransactionalProducer } from '@jackdaw/client';
-import { ErrorCode } from '@jackdaw/protocol';
+import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
 
 function record(hexId: string, value: string | null) {
@@ -46,7 +46,7 @@ test('binary ids are compared as bytes, also in a transaction and after a restar
   assert.deepEqual(await listed(), expected);
 });
 
-test("only a cancellation is accepted outside its id's partition, and it applies only where it is sent", async (context) => {
+test("outside its id's partition, only a cancellation that is marked as a broadcast is accepted", async (context) => {
   const jackdaw = await cluster(context, 3);
   const pendingCount = async (): Promise<number> =>
     (await listScheduledRecords(await jackdaw.client(), { topic: 'later', limit: 10 })).length;
@@ -57,10 +57,46 @@ test("only a cancellation is accepted outside its id's partition, and it applies
     message: new RegExp(`belongs in partition ${own} of later, not in partition ${other}.*murmur2_random`),
   });
   await jackdaw.produce('later', [{ ...record('61', 'v'), partition: own }]);
-  await jackdaw.produce('later', [{ ...record('61', null), partition: other }]);
+  const misplaced = { ...record('61', null), partition: other };
+  await assert.rejects(jackdaw.produce('later', [misplaced]), {
+    codeName: 'INVALID_RECORD',
+    message: new RegExp(`belongs in partition ${own} of later.*murmur2_random.*deliver-broadcast`),
+  });
+  await jackdaw.produce('later', [{ ...misplaced, headers: [...misplaced.headers, { key: 'deliver-broadcast', value: '' }] }]);
   assert.equal(await pendingCount(), 1);
   await jackdaw.produce('later', [{ ...record('61', null), partition: own }]);
   assert.equal(await pendingCount(), 0);
+});
+
+test('a record can be cancelled in place after partitions are added, also by a retried batch', async (context) => {
+  const jackdaw = await cluster(context);
+  const client = await jackdaw.client();
+  const ids = ['61', '62', '63', '80', '81', '82'].filter((id) => partitionForKey(Buffer.from(id, 'hex'), 7) !== 0);
+  const repeating = (id: string) => {
+    const { value, headers } = record(id, 'v');
+    return { value, headers: [{ key: 'deliver-every', value: '1h' }, ...headers.slice(1)] };
+  };
+  await jackdaw.produce(
+    'later',
+    ids.map((id, index) => (index % 2 === 0 ? record(id, 'v') : repeating(id))),
+  );
+  const topics = [{ name: 'later', count: 7, assignments: null }];
+  await client.callAny(apis.createPartitions, { topics, timeoutMs: 10_000, validateOnly: false });
+  await jackdaw.waitForLeader('later', 6);
+  await client.topic('later', { isFresh: true });
+  const pendingCount = async (): Promise<number> => (await listScheduledRecords(client, { topic: 'later', limit: 10 })).length;
+  assert.equal(await pendingCount(), ids.length);
+  const records = ids.map((id) => ({ ...record(id, null), key: null, timestamp: Date.now() }));
+  const cancel = async (baseSequence: number): Promise<number | undefined> => {
+    const partitionData = [
+      { index: 0, records: encodeBatch({ records, producerId: 1_000_000, producerEpoch: 0, baseSequence }) },
+    ];
+    const draft = { transactionalId: null, acks: -1, timeoutMs: 10_000, topicData: [{ name: 'later', partitionData }] };
+    return (await client.callNode(1, apis.produce, draft, { maxVersion: 12 })).responses[0]?.partitionResponses[0]?.errorCode;
+  };
+  assert.equal(await cancel(0), ErrorCode.NONE);
+  assert.equal(await pendingCount(), 0);
+  assert.deepEqual([await cancel(0), await cancel(ids.length)], [ErrorCode.NONE, ErrorCode.INVALID_RECORD]);
 });
 
 test('in an ordinary topic and in a retry topic, the key selects the partition of a record with an id', async (context) => {

@@ -48,8 +48,8 @@ for (const [index, { partitions, growsAt, steps }] of (await fc.sample(scenario,
       const value = action === 'cancel' ? null : `${id} ${sequence}`;
       const named = { 'deliver-id': id, ...(action !== 'cancel' && { 'deliver-to': target, ...timings[action] }) };
       const headers = Object.entries(named).map(([name, text]) => ({ key: name, value: text }));
-      // Only the tools reach a record in another partition than their own.
-      const partitioner = action === 'cancel' || sequence >= growsAt ? 'tools' : drawn.partitioner;
+      // After partitions were added, only the tools reach the records that stayed behind.
+      const partitioner = sequence >= growsAt ? 'tools' : drawn.partitioner;
       const partition = partitioners[partitioner](key, partitions, sequence);
       const rejection = await cluster
         .produce(topic, [{ key, value, headers, ...(partition !== undefined && { partition }) }])

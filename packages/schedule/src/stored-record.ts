@@ -3,7 +3,7 @@
  * bytes can have a million of them.
  */
 import { limitTable, utf8Encode, type Offset, type ValidationError } from '@jackdaw/base';
-import { readHeaders, readVarint, RecordCursor, type DecodedRecord, type RecordHeader } from '@jackdaw/protocol';
+import { broadcastHeader, readHeaders, readVarint, RecordCursor, type DecodedRecord, type RecordHeader } from '@jackdaw/protocol';
 import { attemptHeader, maxScheduleHeaderBytes, repeatHeaders, scheduleHeaders } from './plan-record.ts';
 
 export const maxScheduledHeaders = limitTable.copiedHeaders.value;
@@ -13,7 +13,10 @@ export interface StoredRecord extends Omit<DecodedRecord, 'timestamp'> {
   readonly omitted?: { readonly reason: string; readonly sizeInBytes: number };
 }
 
-const knownHeaders = [...scheduleHeaders, ...repeatHeaders, attemptHeader].map((key) => ({ key, bytes: utf8Encode(key) }));
+const knownHeaders = [...scheduleHeaders, ...repeatHeaders, attemptHeader, broadcastHeader.key].map((key) => ({
+  key,
+  bytes: utf8Encode(key),
+}));
 
 /** Returns the last value of each header that the broker interprets, and the size of all header keys and values. */
 export function scanHeaders(cursor: RecordCursor): { readonly headers: RecordHeader[]; readonly sizeInBytes: number } {

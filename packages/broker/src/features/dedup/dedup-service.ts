@@ -5,17 +5,7 @@
  */
 import { limitTable, Quota } from '@jackdaw/base';
 import type { TopicConfig } from '@jackdaw/metadata';
-import {
-  batchBaseSequence,
-  batchProducerEpoch,
-  batchProducerId,
-  dedupIdHeader,
-  ErrorCode,
-  incrementSequence,
-  isTransactionalBatch,
-  retryIdPrefix,
-  uncompressedRecords,
-} from '@jackdaw/protocol';
+import { dedupIdHeader, ErrorCode, isTransactionalBatch, retryIdPrefix, uncompressedRecords } from '@jackdaw/protocol';
 import {
   accepted,
   isUnreadableBatch,
@@ -26,6 +16,7 @@ import {
   type DeferredBatch,
   type ValidatedBatch,
 } from '../../core/append/append-check.ts';
+import { isOutOfSequence } from '../delivery/out-of-sequence.ts';
 import type { BrokerFeature } from '../host/broker-feature.ts';
 import { LeaderTasks } from '../host/leader-tasks.ts';
 import type { DedupBroker } from './dedup-broker.ts';
@@ -132,15 +123,4 @@ function readIds({ records, work, config }: DeferredBatch, leader: DedupLeader |
     if (!isUnreadableBatch(error)) throw error;
   }
   return ids;
-}
-
-/**
- * True for an idempotent producer's retry of a stored batch, and for a batch that follows a gap. The log appends neither. It must
- * respond to the retry with the original offsets, because the producer would send a rejected batch's other records a second time.
- */
-function isOutOfSequence({ replica, valid: { batches } }: ValidatedBatch): boolean {
-  const producerId = batchProducerId(batches, 0);
-  const producer = producerId < 0 ? undefined : replica.producers?.activeProducer(producerId);
-  if (producer === undefined || producer.producerEpoch !== batchProducerEpoch(batches, 0)) return false;
-  return batchBaseSequence(batches, 0) !== (producer.lastSequence < 0 ? 0 : incrementSequence(producer.lastSequence, 1));
 }

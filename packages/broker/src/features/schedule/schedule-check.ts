@@ -8,6 +8,7 @@ import { partitionForKey } from '@jackdaw/client';
 import { supportsIdPartitioning, clientHost, type ScheduledTopic } from '@jackdaw/metadata';
 import {
   batchCrc,
+  broadcastHeader,
   ErrorCode,
   isTransactionalBatch,
   keyedId,
@@ -20,6 +21,7 @@ import {
 import {
   DueTimeCache,
   encodeWritten,
+  exactIdKey,
   headerCountProblem,
   maxScheduleHeaderBytes,
   plannedBytes,
@@ -35,6 +37,7 @@ import { rejected, type CheckResult, type ValidatedBatch } from '../../core/appe
 import { to } from '../../core/security/access-guard.ts';
 import { principalText } from '../../core/security/principal.ts';
 import { jobIdScopeIn } from '../delivery/id-scope.ts';
+import { isOutOfSequence } from '../delivery/out-of-sequence.ts';
 import { firstCronOccurrence } from './cron-calendar.ts';
 import { targetProblem } from './delivery-targets.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
@@ -42,6 +45,8 @@ import type { SchedulingBroker } from './scheduling-broker.ts';
 interface PlanningContext {
   readonly broker: Pick<SchedulingBroker, 'clock' | 'limits' | 'image' | 'topicConfigs' | 'groupsToStore'>;
   readonly settings: ScheduledTopic;
+  /** Whether an undelivered record in the partition has this id, or null while the leader loads the partition. */
+  readonly hasRecordWith: (id: string) => boolean | null;
   /** Reserves memory for the pending records. Returns null, or the reason to reject them. */
   readonly tryReserve: (batch: Pick<ValidatedBatch, 'replica' | 'progress'>, writer: Writer, bytes: number) => string | null;
 }
@@ -56,6 +61,14 @@ interface PlanningWork {
   crons: number;
   /** The distinct targets, each of which was looked up and authorized. */
   targets: number;
+}
+
+/** A record that is outside its id's partition. */
+interface Misplacement {
+  /** The id as the leader indexes it. */
+  readonly id: string;
+  readonly isCancellation: boolean;
+  readonly message: string;
 }
 
 /** The worst-case cost of each unit of work, expressed as the number of bytes that take as long to validate. */
@@ -79,7 +92,7 @@ export function planSchedules(batch: ValidatedBatch, context: PlanningContext): 
 /** Adds its work to `spent`, even if it rejects the batch. */
 function planBatch(
   { topicName, config, records: received, origin, work, replica, valid, progress }: ValidatedBatch,
-  { broker, settings, tryReserve }: PlanningContext,
+  { broker, settings, hasRecordWith, tryReserve }: PlanningContext,
   spent: PlanningWork,
 ): CheckResult {
   if (origin.kind !== 'client') {
@@ -98,7 +111,7 @@ function planBatch(
   const dueTimes = new DueTimeCache(nowMs, firstCronOccurrence);
   const idScope = jobIdScopeIn(broker.image(), topicName);
   // A queue's library places its jobs itself, and an ordered queue partitions them by key.
-  const checksPartitions = idScope === 'none' && supportsIdPartitioning(broker.image());
+  const checksPartitions = idScope === 'none' && supportsIdPartitioning(broker.image()) && !isOutOfSequence({ replica, valid });
   const partitionCount = checksPartitions ? (broker.image().topicByName(topicName)?.partitions.size ?? 1) : 1;
   const cursor = new RecordCursor(records);
   for (let batchIndex = 0; !cursor.isAtEnd() && errors.length < maxRecordErrors; batchIndex++) {
@@ -134,11 +147,15 @@ function planBatch(
       }
       targets.set(target, problem === null ? null : `the record cannot be delivered to the topic ${target}: ${problem}`);
     }
+    const misplacement = typeof plan === 'string' ? null : findMisplacement(plan, headers, replica, partitionCount);
+    // The record to cancel may be older than the rule for partitions, or than the current number of partitions.
+    const cancelsHere = misplacement?.isCancellation === true && hasRecordWith(misplacement.id);
+    if (cancelsHere === null) return rejected(ErrorCode.LEADER_NOT_AVAILABLE, `the leader of ${replica.name} is loading`);
     const message =
       typeof plan === 'string'
         ? plan
         : (targets.get(target) ??
-          partitionProblem(plan, headers, replica, partitionCount) ??
+          (cancelsHere ? null : misplacement?.message) ??
           (plan.repeat === undefined ? null : repeatingSizeProblem(cursor)));
     if (message !== null) errors.push({ batchIndex, message });
     if (typeof plan === 'string') continue;
@@ -162,25 +179,25 @@ function planBatch(
   return { kind: 'accepted', controlBatch: encodeWritten({ crc: batchCrc(batch, 0), writer, records: planned }, nowMs) };
 }
 
-/**
- * A partition knows only its own ids, so all records with one id must meet in one partition. A cancellation is accepted
- * anywhere, because its record may be older than this rule or than the current number of partitions.
- */
-function partitionProblem(
+/** A partition knows only its own ids, so all records with one id must meet in one partition. */
+function findMisplacement(
   { id, dueMs }: PlannedRecord,
   headers: readonly RecordHeader[],
   { topicName, partition }: ValidatedBatch['replica'],
   partitionCount: number,
-): string | null {
-  if (id === null || dueMs < 0 || partitionCount === 1) return null;
+): Misplacement | null {
+  const isCancellation = dueMs < 0;
+  if (id === null || partitionCount === 1) return null;
+  if (isCancellation && headers.some(({ key }) => key === broadcastHeader.key)) return null;
   const bytes = expectDefined(headers.find(({ key }) => key === 'deliver-id')?.value, 'a planned id comes from a header');
   const expected = partitionForKey(bytes, partitionCount);
   if (expected === partition) return null;
-  return (
+  const message =
     `the record's deliver-id belongs in partition ${expected} of ${topicName}, not in partition ${partition}. Send it to ` +
     `partition (murmur2(id) & 0x7fffffff) % ${partitionCount}, or use the id as the key with the Java client's partitioner, ` +
-    'which is partitioner=murmur2_random in librdkafka'
-  );
+    'which is partitioner=murmur2_random in librdkafka' +
+    (isCancellation ? `. If you send the cancellation to every partition, add the header ${broadcastHeader.key}` : '');
+  return { id: exactIdKey(bytes) ?? id, isCancellation, message };
 }
 
 /** A repeating job's id counts for all keys, and so does a cancellation without a key. */

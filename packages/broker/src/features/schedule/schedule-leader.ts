@@ -140,6 +140,12 @@ export class ScheduleLeader implements LeaderTask {
     return ids.filter((id) => this.#state.isPending(id));
   }
 
+  /** Whether a pending or repeating record has this `deliver-id`. Returns null while the leader loads the partition. */
+  hasRecordWith(id: string): boolean | null {
+    if (!this.#isLoaded || !this.#options.leader.isHighWatermarkReady) return null;
+    return this.#state.isPending(id) || this.#state.repeating.get(id) !== undefined;
+  }
+
   /** Waits until the leader has replayed everything that is in its log now. Resolves to false if it gives up. */
   async #untilLogEnd(deadlineMs: number): Promise<boolean> {
     const { replica, leader, broker } = this.#options;

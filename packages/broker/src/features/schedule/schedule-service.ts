@@ -99,7 +99,8 @@ export class ScheduleService implements BrokerFeature {
         `scheduling is being disabled for ${batch.topicName}, so it accepts no records`,
       );
     }
-    const result = planSchedules(batch, { broker, settings, tryReserve: this.#tryReserve.bind(this) });
+    const hasRecordWith = (id: string): boolean | null => scheduleLeader?.hasRecordWith(id) ?? null;
+    const result = planSchedules(batch, { broker, settings, hasRecordWith, tryReserve: this.#tryReserve.bind(this) });
     if (result.kind !== 'rejected') scheduleLeader?.fence.onAccepted(batch.progress);
     return result;
   }
