@@ -7,6 +7,7 @@ import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { codeRangeBytes } from '@jackdaw/base';
 import { apis, Connection, ConnectionError, resolveOptions, TimeoutError, type ClientOptions } from '@jackdaw/client';
 import {
   brokerCommand,
@@ -219,7 +220,7 @@ export class HeavyBroker {
       env: { ...inheritedEnvironment, MALLOC_ARENA_MAX: '1' },
       nodeFlags: this.#options.preload === undefined ? [] : ['--import', this.#options.preload],
       prefix: this.#cgroup?.commandPrefix,
-      maxMemoryBytes: this.#cgroup === undefined ? memoryBytes : undefined,
+      maxMemoryBytes: this.#cgroup === undefined ? memoryBytes + codeRangeBytes : undefined,
     });
   }
 }

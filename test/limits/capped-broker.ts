@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { codeRangeBytes } from '@jackdaw/base';
 import { makeDirectory, removeDirectory } from '@jackdaw/harness';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import { freePorts } from '@jackdaw/testing';
@@ -73,7 +74,7 @@ export class CappedBroker {
         ...(listener === undefined ? [] : [listeners]),
         ...settings,
       ],
-      maxMemoryBytes: 1024 * mebibyte,
+      maxMemoryBytes: 1024 * mebibyte + codeRangeBytes,
       maxDescriptors,
     });
     return new CappedBroker(started, users !== undefined);

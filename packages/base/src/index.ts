@@ -53,3 +53,4 @@ export { javaStringHash, utf8Decode, utf8Encode } from './text.ts';
 export { parseTimestamp } from './timestamp.ts';
 export type { ValidationError } from './validation-error.ts';
 export { YoungMap, YoungSet } from './young-collections.ts';
+export { codeRangeBytes } from './code-range.ts';

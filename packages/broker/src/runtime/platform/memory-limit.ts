@@ -3,6 +3,7 @@
  */
 import { totalmem } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
+import { codeRangeBytes } from '@jackdaw/base';
 import { cgroupsOf, readOrEmpty, type TextReader } from './cgroups.ts';
 
 const smallMemoryBytes = 2 * 1024 ** 3;
@@ -53,6 +54,8 @@ export function allowHeapGrowth(percent: number): void {
   if (!isMemorySmall) setFlagsFromString(`--heap-growing-percent=${percent}`);
 }
 
+/** Returns what `ulimit -d` leaves for data. V8 reserves less on some CPUs, where a process can start under a smaller limit. */
 function dataLimitBytes(): number {
-  return Number(/^Max data size\s+(\d+)/m.exec(readOrEmpty('/proc/self/limits'))?.[1] ?? Infinity);
+  const limitBytes = Number(/^Max data size\s+(\d+)/m.exec(readOrEmpty('/proc/self/limits'))?.[1] ?? Infinity);
+  return Math.max(limitBytes - codeRangeBytes, limitBytes / 8);
 }
