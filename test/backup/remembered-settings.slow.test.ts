@@ -187,6 +187,29 @@ for (const { name } of rememberedKeys) {
   });
 }
 
+test('a synonym that a removed line used to override does not shorten retention, also after a restore', async (t) => {
+  const nodes = await OperatedNodes.create(t);
+  const leftover = 'log.retention.minutes=1';
+  await restart(nodes, voterIds, [...backupLines(nodes), 'log.retention.ms=-1', leftover]);
+  const point = await nextPoint(t, nodes);
+  const expectKept = async (running: OperatedNodes): Promise<void> => {
+    await running.whenReady(...voterIds);
+    const address = `127.0.0.1:${running.configOf(1).listeners[0]?.port}`;
+    await eventually(running, 'health to name the line', async () => {
+      const { stdout } = await runCli(['cluster', 'health', '-b', address, '-o', 'json'], running.directory);
+      assert.match(stdout, /keeps log\.retention\.ms=-1, .* formerly overridden log\.retention\.minutes=1 on brokers 1, 2, 3/);
+      assert.match(stdout, /put log\.retention\.ms=-1 \(or log\.retention\.ms=60000 /);
+    });
+    await expectValue(running, 'log.retention.ms', '-1');
+  };
+  await restart(nodes, voterIds, [...backupLines(nodes), leftover]);
+  await expectKept(nodes);
+  await nodes.stop(...voterIds);
+  const restored = await restore(t, point, [leftover]);
+  for (const id of voterIds) await restored.start(id);
+  await expectKept(restored);
+});
+
 test('a cluster remembers from level 8, and an earlier point with ACLs needs the authorizer’s line', async (t) => {
   const nodes = await OperatedNodes.create(t);
   for (const id of voterIds) {

@@ -173,7 +173,14 @@ export { haveReassignmentsPriority } from './controller/balance-settings.ts';
 export { restoredImage } from './restored-image.ts';
 export { brokersAwaitingRestore, isNeverRestored } from './restore-traces.ts';
 export { supportsRememberedSettings } from './features.ts';
-export { droppedSettings, findConfigMismatches, rememberedValueOf, requiredSettingsOf } from './file-settings.ts';
+export {
+  droppedSettings,
+  findConfigMismatches,
+  leftoverLineOf,
+  rememberedValueOf,
+  requiredSettingsOf,
+  synonymSettingsOf,
+} from './file-settings.ts';
 export type { FileSetting } from './records.ts';
 export { backupCapability, hasBackupCapability } from './features.ts';
 export { isTierEnabled } from './config/validate-tier.ts';

@@ -29,11 +29,17 @@ export function configMismatchFindings(reports: readonly NodeReport[]): HealthFi
   const [newest] = reports.toSorted((a, b) => b.appliedIndex - a.appliedIndex);
   return (newest?.configMismatches ?? []).map(({ name, clusterValue, isRemembered, groups }) => {
     const firstSet = groups.findIndex(({ value }) => value !== null);
-    const parts = groups.map(({ value, brokerIds }, index) => {
+    const parts = groups.map(({ value, leftoverLine, brokerIds }, index) => {
+      if (leftoverLine !== null) return `left to the formerly overridden ${leftoverLine} on ${brokersNamed(brokerIds)}`;
       const hidden = index === firstSet ? 'set' : 'set differently';
       return `${value === null ? 'not set' : isRemembered ? shown(value) : hidden} on ${brokersNamed(brokerIds)}`;
     });
     const inForce = clusterValue === null ? '' : `the cluster keeps ${name}=${shown(clusterValue)}, but `;
+    const leftover = groups.find(({ leftoverLine }) => leftoverLine !== null);
+    const wanted =
+      leftover === undefined
+        ? 'the value that you want'
+        : `${name}=${clusterValue} (or ${name}=${leftover.value} to apply that line's value)`;
     return {
       kind: 'config_mismatch',
       impact: 'warning',
@@ -42,7 +48,7 @@ export function configMismatchFindings(reports: readonly NodeReport[]): HealthFi
       remedy:
         clusterValue === null
           ? 'give every broker the same setting, and restart those that you change'
-          : "put the value that you want into every broker's file, and restart those that you change",
+          : `put ${wanted} into every broker's file, and restart those that you change`,
     };
   });
 }

@@ -91,6 +91,34 @@ export function writtenValueOf({ lines }: Pick<RememberedKey, 'lines'>, file: Co
   return undefined;
 }
 
+/** The line that decides a file's value of a setting, and the synonyms that it overrides, each as `name=value`. */
+export interface FileLines {
+  readonly deciding: string | undefined;
+  readonly overridden: readonly string[];
+}
+
+/**
+ * A synonym's default counts as overridden too, because sample files spell it out: the `log.retention.hours=168` in a new
+ * machine's file is nobody's decision.
+ */
+export function fileLinesOf({ lines }: Pick<RememberedKey, 'lines'>, file: ConfigMap): FileLines {
+  const index = lines.findIndex((line) => file.has(line));
+  const line = lines[index];
+  if (line === undefined) return { deciding: undefined, overridden: [] };
+  const overridden = lines
+    .slice(index + 1)
+    .flatMap((synonym) => [
+      ...linesOf(synonym, file.get(synonym)),
+      ...linesOf(synonym, brokerConfigKeys.get(synonym)?.defaultValue),
+    ]);
+  return { deciding: linesOf(line, file.get(line))[0], overridden };
+}
+
+function linesOf(name: string, text: string | null | undefined): string[] {
+  if (text === undefined || text === null) return [];
+  return [`${name}=${canonicalConfigText(expectDefined(brokerConfigKeys.get(name), `${name} is a broker config`), text)}`];
+}
+
 /** Of two values of a setting with the rule `longest`, returns the one that keeps more. A tie goes to the first. */
 export function saferOf(first: string, second: string): string {
   return strengthOf(second) > strengthOf(first) ? second : first;

@@ -2,7 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey, ErrorCode, type BrokerRegistrationResponseDraft } from '@jackdaw/protocol';
-import { ConfigView, effectiveTopicConfig, findConfigMismatches, rememberedValueOf } from '../../src/index.ts';
+import {
+  ConfigView,
+  effectiveTopicConfig,
+  findConfigMismatches,
+  rememberedKeys,
+  rememberedValueOf,
+  synonymSettingsOf,
+  writtenValueOf,
+} from '../../src/index.ts';
 import { TestController } from '../fixtures.ts';
 
 const retention = 'log.retention.ms';
@@ -90,6 +98,49 @@ for (const [title, name, first, next, expected] of rows) {
   });
 }
 
+/** Restarts the brokers one at a time with a file like `ms=-1 hours=168`, and returns the cluster's retention. */
+function rollOut(cluster: TestController, lines: string): string | undefined {
+  const key = rememberedKeys.find(({ name }) => name === retention) ?? assert.fail();
+  const file = new Map(lines.split(' ').map((line) => `log.retention.${line}`.split('=') as [string, string]));
+  const value = writtenValueOf(key, file);
+  const fileSettings = value === undefined ? [] : [{ name: retention, value }, ...synonymSettingsOf(key, file)];
+  for (const brokerId of [1, 2, 3]) {
+    cluster.register(brokerId, { fileSettings });
+    cluster.heartbeat(brokerId);
+    cluster.tick();
+  }
+  return rememberedValueOf(cluster.committed, retention);
+}
+
+const synonymRows: readonly (readonly [title: string, files: string[], expected: string])[] = [
+  ['a synonym that was overridden does not shorten retention', ['ms=-1 minutes=1', 'minutes=1'], '-1'],
+  [
+    'removing one synonym after another does not shorten retention',
+    ['ms=-1 minutes=1 hours=2', 'minutes=1 hours=2', 'hours=2'],
+    '-1',
+  ],
+  [
+    'an overridden synonym does not shorten retention after a file without any line',
+    ['ms=-1 hours=2', 'bytes=1', 'hours=2'],
+    '-1',
+  ],
+  ["a sample file's default does not shorten what a higher line has set", ['ms=-1', 'hours=168'], '-1'],
+  ['an overridden synonym with a longer retention applies', ['ms=5 hours=168', 'hours=168'], week],
+  ['a synonym with a new value shortens retention', ['ms=-1 hours=168', 'hours=168', 'hours=1'], '3600000'],
+  ['a synonym that replaces the higher line shortens retention', ['ms=-1', 'hours=1'], '3600000'],
+  ["the higher line with the synonym's value shortens retention", ['ms=-1 hours=168', 'hours=168', `ms=${week} hours=168`], week],
+  ['a synonym that the files have since agreed on can take any value', ['ms=-1 hours=168', 'hours=-1', 'hours=168'], week],
+];
+
+for (const [title, files, expected] of synonymRows) {
+  test(title, () => {
+    const cluster = upgraded(retention, ['5', '5', '5']);
+    assert.equal(files.map((file) => rollOut(cluster, file)).at(-1), expected);
+    const leftovers = findConfigMismatches(cluster.committed).flatMap(({ groups }) => groups.map((one) => one.leftoverLine));
+    assert.deepEqual(leftovers, expected === '-1' ? [`log.retention.${files.at(-1)}`] : []);
+  });
+}
+
 test('after the level is raised, brokers go by their own files until all have reported', () => {
   const cluster = upgraded(retention, ['5', '5']);
   cluster.tick();
@@ -129,9 +180,9 @@ test('a refused broker keeps its earlier registration', () => {
 test('a key that is not remembered is a mismatch only if the files differ, and its values stay hidden', () => {
   assert.deepEqual(findConfigMismatches(upgraded('min.insync.replicas', ['a', 'a', 'a']).committed), []);
   const groups = [
-    { value: '', brokerIds: [1] },
-    { value: null, brokerIds: [2] },
-    { value: '', brokerIds: [3] },
+    { value: '', leftoverLine: null, brokerIds: [1] },
+    { value: null, leftoverLine: null, brokerIds: [2] },
+    { value: '', leftoverLine: null, brokerIds: [3] },
   ];
   assert.deepEqual(findConfigMismatches(upgraded('super.users', ['a', null, 'b']).committed), [
     { name: 'super.users', clusterValue: null, isRemembered: false, groups },

@@ -117,7 +117,12 @@ export const describeHealthResponse = message(
         clusterValue: nullable(string),
         isRemembered: boolean,
         /** A value is null if the files do not set it. Unless the setting is remembered, it is otherwise empty. */
-        groups: array({ value: nullable(string), brokerIds: array(int32) }),
+        groups: array({
+          value: nullable(string),
+          /** The line that the value comes from, as `name=value`, if another line used to override it. */
+          leftoverLine: nullable(string),
+          brokerIds: array(int32),
+        }),
       }),
     ),
     /** The object that shows the store to be ahead of the cluster's metadata, or empty. */

@@ -12,6 +12,7 @@ import {
   loginsSetting,
   rememberedKeys,
   requirementStates,
+  synonymSettingsOf,
   writtenValueOf,
   type BrokerKey,
   type ConfigMap,
@@ -81,7 +82,7 @@ export function fileSettingsOf({ view, listeners }: Pick<BrokerConfig, 'view' | 
   ]);
   const remembered = rememberedKeys.flatMap((key) => {
     const value = requirements.get(key.name) ?? writtenValueOf(key, file);
-    return value === undefined ? [] : [{ name: key.name, value }];
+    return value === undefined ? [] : [{ name: key.name, value }, ...synonymSettingsOf(key, file)];
   });
   return [...remembered, ...comparedSettingsOf(file)];
 }
