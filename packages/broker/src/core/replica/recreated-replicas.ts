@@ -5,17 +5,22 @@
  * controller must not assume that its log is complete. Tracking ends once the partition has a leader and the replica has left the
  * ELR, because a replica can return to the ELR only by first joining the ISR.
  */
+import type { NodeId } from '@jackdaw/base';
 import { StorageError } from '@jackdaw/log';
 import type { Partition } from './partition.ts';
 import type { ReplicaEvents } from './replica-events.ts';
+
+type Events = Pick<ReplicaEvents, 'onLogMissing' | 'onStartedEmpty' | 'onFailure'>;
 
 export class RecreatedReplicas {
   /** The replicas whose log was missing at startup, or may have been because it has not been opened yet. */
   readonly #replicas = new Set<Partition>();
   readonly #reported = new WeakSet<Partition>();
-  readonly #events: Pick<ReplicaEvents, 'onLogMissing' | 'onFailure'>;
+  readonly #nodeId: NodeId;
+  readonly #events: Events;
 
-  constructor(events: Pick<ReplicaEvents, 'onLogMissing' | 'onFailure'>) {
+  constructor(nodeId: NodeId, events: Events) {
+    this.#nodeId = nodeId;
     this.#events = events;
   }
 
@@ -46,6 +51,9 @@ export class RecreatedReplicas {
     }
     if (log.upkeep.isRecreated && (desired.isInElr === true || desired.state.leader < 0)) return;
     this.#replicas.delete(replica);
+    // In epoch 0, the partition has had no earlier leader, so it is merely new.
+    const isElectedAgain = desired.state.leader === this.#nodeId && desired.state.leaderEpoch > 0;
+    if (log.upkeep.isRecreated && isElectedAgain && log.logEndOffset === 0) this.#events.onStartedEmpty(replica);
     try {
       if (log.upkeep.isRecreated) log.upkeep.forgetRecreation();
     } catch (error) {

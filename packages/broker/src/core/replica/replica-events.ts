@@ -47,6 +47,8 @@ export interface ReplicaEvents {
   onQuarantined(name: string, keptAs: string | null, reason: string): void;
   /** The partition's only replica had no log, and has taken back the stray directory at `path`. */
   onStrayRestored(partition: Partition, path: string, log: LogExtent): void;
+  /** A replica whose log was missing at startup has been elected, so no replica has the partition's former records. */
+  onStartedEmpty(partition: Partition): void;
   /** A new leader's log was empty, and now starts at the end of the partition's tiered records. */
   onContinuedAfterTier(partition: Partition, offset: Offset): void;
   /** Stray directories hold records of this partition, but the replica uses another log. */

@@ -83,7 +83,7 @@ export class ReplicaManager implements PartitionHost {
     this.busy = new BusyPartitions(options.clock);
     this.#logs = new ReplicaLogs(options, (topicName, partition) => this.get(topicName, partition));
     this.#incoming = new IncomingReplicaLimiter(options);
-    this.#recreated = new RecreatedReplicas(options.events);
+    this.#recreated = new RecreatedReplicas(options.nodeId, options.events);
     this.#formerLogs = new FormerLogs({
       nodeId: options.nodeId,
       events: options.events,

@@ -276,6 +276,16 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       );
   }
 
+  onStartedEmpty(partition: Partition): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        idsOf(partition),
+        "the log of the partition's last replica is missing, as on a replaced disk, so it starts empty. " +
+          'Any records that were only on that disk are lost',
+      );
+  }
+
   onLastCopy(partition: Partition): void {
     const until = partition.desired.state.replicas.length === 1 ? '' : ' yet';
     const what =

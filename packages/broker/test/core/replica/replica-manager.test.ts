@@ -77,6 +77,7 @@ async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Pr
       onWrongStart: () => undefined,
       onStartAdopted: () => undefined,
       onLogMissing: () => undefined,
+      onStartedEmpty: () => undefined,
       onEpochAhead: (_, offset) => void damage.push(offset),
       onAwaitingElection: () => undefined,
       onBecameLeader: () => undefined,
