@@ -219,10 +219,12 @@ test('restoring a node warns of topics that have expired since the point, and th
 });
 
 test("restoring a node warns of records that the new config's defaults will delete", async (t) => {
-  const topics = { ledger: {}, pinned: { configs: { 'retention.ms': '-1' } }, recent: {} };
+  const topics = { ledger: {}, pinned: { configs: { 'retention.ms': '-1' } }, recent: {}, imported: {} };
   const cluster = await BackedUpCluster.start(t, { topics, config: { 'log.retention.hours': -1 } });
   for (const topic of ['ledger', 'pinned'])
-    await cluster.jackdaw.produce(topic, [{ value: 'old', timestamp: Date.now() - 30 * 86_400_000 }]);
+    await cluster.jackdaw.produce(topic, [{ value: 'old', timestamp: Date.now() - 200_000 }]);
+  // Unlike the others, this record is so late that the source notes its arrival, and retention counts from there.
+  await cluster.jackdaw.produce('imported', [{ value: 'old', timestamp: Date.now() - 30 * 86_400_000 }]);
   await cluster.jackdaw.produce('recent', ['new']);
   await cluster.nextPoint();
   await cluster.jackdaw.stop();
@@ -230,9 +232,11 @@ test("restoring a node warns of records that the new config's defaults will dele
   await cluster.expect(`${restore} --dry-run`, 0, /^(?!.*will delete)/s);
   await cluster.expect(`${restore} --dry-run --set log.retention.bytes=1`, 0, /retention.bytes=1 will delete/);
   await cluster.expect(`${restore} --dry-run --set log.cleanup.policy=compact`, 0, /cleanup.policy=compact will delete/);
-  const week = `${restore} --set log.retention.hours=168`;
-  for (const line of [`${week} --dry-run`, week])
-    await cluster.expect(line, 0, /retention.ms=604800000 will delete restored records of ledger\./);
+  const shorter = `${restore} --set log.retention.minutes=3`;
+  for (const line of [`${shorter} --dry-run`, shorter]) {
+    const output = await cluster.expect(line, 0, /retention.ms=180000 will delete restored records of ledger\./);
+    assert.match(output, /older than the retention.ms of ledger, so retention will delete them all/);
+  }
 });
 
 test('an overdue point is reported although nothing has failed', async (t) => {

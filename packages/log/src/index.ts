@@ -1,7 +1,7 @@
 /**
  * The partition log on disk, in Kafka's directory and file formats.
  */
-export type { ArrivalMark } from './arrivals/arrival-times.ts';
+export { ArrivalTimes, maxArrivalMarks, type ArrivalMark } from './arrivals/arrival-times.ts';
 export { decodeArrivalMarks, encodeArrivalMarks } from './arrivals/arrival-times-file.ts';
 export type { CompactionResult, CompactionSlicer } from './compaction/compaction.ts';
 export type { CompactionRun } from './manager/compaction-run.ts';

@@ -38,15 +38,16 @@ export async function restoreNode(args: NodeRestoreArgs, context: Context): Prom
     // that case, once they are known.
     const isPlanLast = options.skipsDamaged && !args['dry-run'] && !out.isHumanReadable;
     if (!isPlanLast) await showPlan(context, config, point, plan);
-    warnOfExpiry(out, retention.expiredTopics);
     if (args['dry-run']) {
-      await retention.readOldestRecords();
+      await retention.sampleRecords();
+      warnOfExpiry(out, retention.expiredTopics);
       warnOfDefaults(out, retention.topicsByDefault);
       return out.note('nothing was changed');
     }
     const missing = await restore.run(byteProgress(out, 'restored', plan.sizeBytes));
     if (isPlanLast) await showPlan(context, config, point, plan, missing);
     warnOfMissing(out, missing);
+    warnOfExpiry(out, retention.expiredTopics);
     warnOfDefaults(out, retention.topicsByDefault);
     const restored = missing.length === 0 ? 'restored' : `restored without ${missing.length} range(s) of records`;
     const same = `${plan.sameOptions}${options.skipsDamaged ? ' --skip-damaged' : ''}`;

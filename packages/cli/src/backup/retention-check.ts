@@ -29,12 +29,12 @@ export async function openRetentionCheck(
 
 const maxNamedTopics = 5;
 
-/** Warns before a node is restored from a point that is older than the retention of these topics. */
+/** Warns of the topics that a restored node will empty as soon as it starts. */
 export function warnOfExpiry(out: Output, topics: ReadonlySet<string>): void {
   if (topics.size === 0) return;
   out.warn(
-    `the point is older than the retention.ms of ${listOf(topics)}, so retention will ` +
-      'delete all their records. To keep them, start every node with --set log.retention.check.interval.ms=3600000, ' +
+    `the restored records are older than the retention.ms of ${listOf(topics)}, so retention will ` +
+      'delete them all. To keep them, start every node with --set log.retention.check.interval.ms=3600000, ' +
       'and raise retention.ms with `jackdaw topic alter` within that hour',
   );
 }

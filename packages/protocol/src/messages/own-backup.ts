@@ -80,6 +80,8 @@ export const cutBackupResponse = message(
       sizeBytes: int64,
       /** The tier's manifest is lost or has a gap, so `startOffset` may be unknown. */
       isTierLost: tagged(0, boolean),
+      /** When the records with old timestamps arrived. There are none below `jackdaw.version` 8. */
+      arrivalMarks: tagged(1, array({ offset: int64, timeMs: int64 })),
     }),
   },
 );

@@ -11,6 +11,7 @@ import {
   CorruptBatchError,
   StorageError,
   type AbortedTransaction,
+  type ArrivalMark,
   type BatchExtent,
   type ExtentQuery,
   type FirstRecord,
@@ -23,7 +24,7 @@ import {
 } from '@jackdaw/log';
 import { batchBaseOffset, batchMaxTimestamp, batchRecordsCount, ErrorCode, isError } from '@jackdaw/protocol';
 import type { EpochEndOffset, PartitionFollower, PartitionLeader } from '@jackdaw/replication';
-import { endOfEpoch, epochAt, joinEpochs, type EpochStart } from '@jackdaw/tier';
+import { endOfEpoch, epochAt, joinEpochs, type EpochStart, type Piece } from '@jackdaw/tier';
 import type { ReadAhead } from './read-ahead.ts';
 import type { RemoteLog } from './remote-log.ts';
 
@@ -37,6 +38,14 @@ export type ReaderRole = PartitionLeader | PartitionFollower;
  * search finds the batch's first offset.
  */
 export const maxQuickSearchBytes = 4 * 1024 * 1024;
+
+/** What the two tiers know about the arrival of records with old timestamps (B24). */
+export interface ArrivalSources {
+  readonly pieces: readonly Pick<Piece, 'baseOffset' | 'arrivalMs'>[];
+  readonly localMarks: readonly ArrivalMark[];
+  readonly localStartOffset: Offset;
+  readonly resolutionMs: number;
+}
 
 export interface ReadReplica {
   readonly log: PartitionLog | null;
@@ -83,6 +92,16 @@ export class PartitionReader {
   /** Returns the time by which the local range's batches with old timestamps had arrived, or −1 if it has none. */
   arrivalMsOf(baseOffset: Offset, endOffset: Offset): number {
     return this.#replica.log?.arrivalMsOf(baseOffset, endOffset) ?? -1;
+  }
+
+  get arrivalSources(): ArrivalSources {
+    const { log, remote } = this.#replica;
+    return {
+      pieces: remote?.manifest?.pieces ?? [],
+      localMarks: log?.arrivalMarks ?? [],
+      localStartOffset: log?.logStartOffset ?? 0,
+      resolutionMs: log?.config.arrivalResolutionMs ?? 0,
+    };
   }
 
   /** The leader epochs from the local log start offset on. */

@@ -12,11 +12,12 @@ import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition } from '../../core/replica/partition.ts';
 import type { CommitHold } from '../../core/transactions/marker-sender.ts';
 import type { BackupBroker } from './backup-broker.ts';
+import { arrivalMarksOf } from './cut-arrivals.ts';
 
 export type PartitionCut = CutBackupResponse['partitions'][number];
 
-/** The leader epoch of a partition whose leader cannot report its offsets yet. */
-const notReadyEpoch = -1;
+/** The report of a partition whose leader cannot report its offsets yet. */
+const notReady = { leaderEpoch: -1, startOffset: -1, endOffset: -1, sizeBytes: 0, arrivalMarks: [] };
 /**
  * The longest time for which commits and scheduled deliveries are held back while the backup records the partitions' end offsets.
  */
@@ -144,13 +145,23 @@ export class LocalRound {
       if (!replica.isOpen && replica.storageFailure === null) continue;
       const isTierLost = leader !== null && checkTier(replica) === 'lost';
       if (leader === null || !this.#isReady(replica, leader, isTierLost)) {
-        cuts.push({ topicId, partition, leaderEpoch: notReadyEpoch, startOffset: -1, endOffset: -1, sizeBytes: 0, isTierLost });
+        cuts.push({ topicId, partition, ...notReady, isTierLost });
         continue;
       }
       const endOffset = leader.highWatermark;
       const startOffset = Math.min(bounds.logStartOffset, endOffset);
       const sizeBytes = size?.sizeBytes ?? 0;
-      cuts.push({ topicId, partition, leaderEpoch: leader.leaderEpoch, startOffset, endOffset, sizeBytes, isTierLost });
+      const arrivalMarks = arrivalMarksOf(replica.reader.arrivalSources, endOffset);
+      cuts.push({
+        topicId,
+        partition,
+        leaderEpoch: leader.leaderEpoch,
+        startOffset,
+        endOffset,
+        sizeBytes,
+        isTierLost,
+        arrivalMarks,
+      });
       // Until the upload is done, compaction must not remove a record before this offset in favor of a later one with the same
       // key (H9).
       replica.compactionLimit = endOffset;

@@ -33,7 +33,7 @@ export interface Cut {
 }
 
 const { hold, groups, shareState, schedules, records, schemas, release } = cutSteps;
-const empty = { startOffset: 0, endOffset: 0, sizeBytes: 0, isTierLost: false };
+const empty = { startOffset: 0, endOffset: 0, sizeBytes: 0, isTierLost: false, arrivalMarks: [] };
 
 /**
  * Records a consistent end offset for every partition (a cut), and keeps the brokers' backup rounds open until `use` has settled.

@@ -9,6 +9,7 @@
  * Such extents are trusted only once the log is found to contain their last batch.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
+import type { ArrivalMark } from '@jackdaw/log';
 import type { TopicConfig } from '@jackdaw/metadata';
 import { ErrorCode, errorName, uploadOutcomes } from '@jackdaw/protocol';
 import { endOffsetOf, sizeOfExtents, type Bundle, type Extent, type PartitionBackup } from './points/catalog.ts';
@@ -27,6 +28,7 @@ export class TrackedPartition implements PartitionBackup {
   startOffset: Offset;
   mayBeCompacted: boolean;
   extents: Extent[];
+  arrivalMarks: readonly ArrivalMark[];
   /** Set after records were deleted before they could be uploaded. The partition is then uploaded before the others. */
   isUrgent = false;
   /** Set when extents were dropped because the log has different records at their offsets. Cleared once that has been logged. */
@@ -41,19 +43,26 @@ export class TrackedPartition implements PartitionBackup {
   /** False while the extents are those of a point in the store, and have not been compared with the log. */
   #isConfirmed = false;
 
-  constructor({ topicId, partition, leaderEpoch, startOffset, mayBeCompacted, extents }: PartitionBackup, timeMs: number) {
+  constructor(
+    { topicId, partition, leaderEpoch, startOffset, mayBeCompacted, extents, arrivalMarks }: PartitionBackup,
+    timeMs: number,
+  ) {
     this.topicId = topicId;
     this.partition = partition;
     this.leaderEpoch = leaderEpoch;
     this.startOffset = startOffset;
     this.mayBeCompacted = mayBeCompacted;
     this.extents = [...extents];
+    this.arrivalMarks = arrivalMarks;
     this.#safeSinceMs = timeMs;
   }
 
   /** Drops the extents that a point at this cut does not need. */
   onCut(cut: CutPartition, config: CompactionConfig): void {
     this.#isFresh = false;
+    // A lost manifest takes its arrival times with it, but the backup still has those records.
+    const reportedFrom = cut.isTierLost ? (cut.arrivalMarks[0]?.offset ?? Infinity) : 0;
+    this.arrivalMarks = [...this.arrivalMarks.filter(({ offset }) => offset < reportedFrom), ...cut.arrivalMarks];
     // If the disks were restored from an older copy, the log may again have records that were deleted or compacted before the
     // stored extents were uploaded. The extents would lack those records, so upload everything again.
     const mayLackRecords = cut.startOffset < this.startOffset || (this.mayBeCompacted && !config.isCompacting);

@@ -7,6 +7,7 @@ import { crc32c } from '@jackdaw/protocol';
 import { uploadOutcomes } from '@jackdaw/protocol';
 import { MemoryStore, openStore, StoreError } from '@jackdaw/store';
 import { collectGarbage, type CollectionResult } from '../../../src/features/backup/collect-garbage.ts';
+import { arrivalMarksOf } from '../../../src/features/backup/cut-arrivals.ts';
 import { runToMerge, runToMove } from '../../../src/features/backup/repack.ts';
 import { TrackedPartition } from '../../../src/features/backup/tracked-partition.ts';
 import { loadConfig } from '../../../src/load-config.ts';
@@ -34,7 +35,15 @@ function extentIn(bundle: Bundle, baseOffset: number, level = 0): Extent {
 }
 
 function partitionOf(extents: readonly Extent[], startOffset = 0): PartitionBackup {
-  return { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', partition: 0, leaderEpoch: 1, startOffset, mayBeCompacted: true, extents };
+  return {
+    topicId: 'AAAAAAAAAAAAAAAAAAAAAQ',
+    partition: 0,
+    leaderEpoch: 1,
+    startOffset,
+    mayBeCompacted: true,
+    extents,
+    arrivalMarks: [],
+  };
 }
 
 function pointOf(sequence: number, bundles: readonly Bundle[], timeMs = sequence * 1_000): Promise<Buffer> {
@@ -73,6 +82,27 @@ test('a point survives encoding, hides its metadata, and is rejected after any c
     const flipped = Buffer.from(bytes).fill((bytes[i] ?? 0) ^ 1, i, i + 1);
     await assert.rejects(decodePoint(flipped, 7, systemPlatform), { code: 'BACKUP_DAMAGED' });
     await assert.rejects(decodePoint(bytes.subarray(0, i), 7, systemPlatform), { code: 'BACKUP_DAMAGED' });
+  }
+});
+
+test('a point carries arrival marks, and keeps the format of 0.8.0 if it has none', async () => {
+  const plain = await pointOf(7, []);
+  assert.equal(plain.readInt16BE(4), 1);
+  const { header } = await decodePoint(plain, 7, systemPlatform);
+  const partitions = [{ ...partitionOf([]), arrivalMarks: [{ offset: 3, timeMs: 5_000 }] }, partitionOf([])];
+  const bytes = await encodePoint({ header, partitions, metadata }, key, systemPlatform);
+  assert.deepEqual((await decodePoint(bytes, 7, systemPlatform)).partitions, partitions);
+});
+
+test('the arrival marks of a large tier are bounded, and make no record older', () => {
+  const pieces = Array.from({ length: 10_000 }, (_, i) => ({ baseOffset: i, arrivalMs: 1_000 * (i + 1) }));
+  const localMarks = [9_000, 10_001, 10_002].map((offset) => ({ offset, timeMs: 1_000 * offset }));
+  const marks = arrivalMarksOf({ pieces, localMarks, localStartOffset: 10_000, resolutionMs: 1_000 }, 10_002);
+  assert.ok(marks.length <= 260);
+  assert.deepEqual(marks.slice(-2), [{ offset: 10_000, timeMs: 9_000_000 }, localMarks[1]]);
+  for (const { baseOffset } of pieces) {
+    const errorMs = (marks.findLast(({ offset }) => offset <= baseOffset)?.timeMs ?? -1) - 1_000 * baseOffset;
+    assert.ok(errorMs >= 0 && errorMs < 40_000, `offset ${baseOffset} is off by ${errorMs} ms`);
   }
 });
 
@@ -175,7 +205,7 @@ test('H9: compacted extents from the store are dropped altogether if the log is 
   const bundle = { sequence: 1, id: 1, sizeBytes: 200 };
   const backup = partitionOf([extentIn(bundle, 0), extentIn(bundle, 10)]);
   const keptOf = (endOffset: number, isCompacting: boolean, outcome: number = uploadOutcomes.uploaded): number => {
-    const cut = { ...backup, topicName: 'kv', isTierLost: false, leaderId: 1, endOffset, sizeBytes: 200 };
+    const cut = { ...backup, topicName: 'kv', isTierLost: false, arrivalMarks: [], leaderId: 1, endOffset, sizeBytes: 200 };
     const config = { isCompacting, deleteRetentionMs: 1_000 };
     const tracked = new TrackedPartition(backup, 0);
     tracked.onCut(cut, config);

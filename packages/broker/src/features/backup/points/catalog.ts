@@ -5,6 +5,7 @@
  * partition's range of batches in a bundle.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
+import type { ArrivalMark } from '@jackdaw/log';
 
 export interface BundleId {
   /** The number of the first restore point that can refer to the bundle. */
@@ -44,6 +45,8 @@ export interface PartitionBackup {
   readonly mayBeCompacted: boolean;
   /** In order and without gaps. The first contains the start offset. */
   readonly extents: readonly Extent[];
+  /** When the records with old timestamps arrived, so that a restore keeps them as long as the source would have (B24). */
+  readonly arrivalMarks: readonly ArrivalMark[];
 }
 
 export const bundleIdBound = 2 ** 48;

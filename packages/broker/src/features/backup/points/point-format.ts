@@ -2,7 +2,7 @@
  * The format of a restore point, which is one object:
  *
  *     magic int32 | version int16 | header | CRC-32C of all bytes before it
- *     bundles | partitions, with their extents
+ *     bundles | partitions, with their extents and, in version 2, their arrival marks
  *     the encrypted metadata snapshot
  *     CRC-32C of all bytes before it
  *
@@ -10,6 +10,7 @@
  * key has changed. The encryption authenticates everything before the snapshot.
  */
 import { Slices, type EventLoop, type Randomness } from '@jackdaw/base';
+import type { ArrivalMark } from '@jackdaw/log';
 import { crc32c, ProtocolError, Reader, Writer } from '@jackdaw/protocol';
 import { backupDamaged, BackupError } from './backup-error.ts';
 import type { BackupKey } from './backup-key.ts';
@@ -47,7 +48,10 @@ export interface PointContent {
 export const maxHeaderBytes = 1024;
 /** "JDRP" */
 const magic = 0x4a44_5250;
-const version = 1;
+const firstVersion = 1;
+/** Written only if a partition has arrival marks, which needs `jackdaw.version` 8. Release 0.8.0 can read every other point. */
+const arrivalsVersion = 2;
+const versionPosition = 4;
 const crcBytes = 4;
 const maxClusterIdLength = 256;
 
@@ -58,6 +62,7 @@ export async function encodePoint(
   platform: EventLoop & { readonly random: Randomness },
 ): Promise<Buffer> {
   const slices = new Slices('restore point', platform);
+  const version = partitions.some(({ arrivalMarks }) => arrivalMarks.length > 0) ? arrivalsVersion : firstVersion;
   const indexes = new Map<Bundle, number>();
   const ofBundles = new Writer();
   const ofPartitions = new Writer();
@@ -73,9 +78,10 @@ export async function encodePoint(
   for (const partition of partitions) {
     if (slices.isOver) await new Promise<void>(slices.next);
     writePartition(ofPartitions, partition, indexOf);
+    if (version === arrivalsVersion) writeArrivalMarks(ofPartitions, partition.arrivalMarks);
   }
   const start = new Writer();
-  writeHeader(start, header);
+  writeHeader(start, header, version);
   start.uint32(crc32c(start.toBytes()));
   start.int32(indexes.size);
   const clear = Buffer.concat([start.toBytes(), ofBundles.toBytes(), ofPartitions.toBytes()]);
@@ -104,12 +110,13 @@ export async function decodePoint(bytes: Buffer, sequence: number, loop: EventLo
   const partitions: PartitionBackup[] = [];
   try {
     readHeader(body, reader, sequence);
+    const hasArrivals = body.readInt16BE(versionPosition) === arrivalsVersion;
     for (let left = reader.int32(); left > 0; left--) {
       bundles.push({ sequence: reader.int64(), id: reader.int64(), sizeBytes: reader.int32() });
     }
     for (let left = reader.int32(); left > 0; left--) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      partitions.push(readPartition(reader, bundles));
+      partitions.push({ ...readPartition(reader, bundles), arrivalMarks: hasArrivals ? readArrivalMarks(reader) : [] });
     }
   } catch (error) {
     throw error instanceof ProtocolError ? backupDamaged(`restore point ${sequence} is malformed`) : error;
@@ -127,7 +134,7 @@ export async function decodePoint(bytes: Buffer, sequence: number, loop: EventLo
   return { header, bundles, partitions, openMetadata };
 }
 
-function writeHeader(writer: Writer, header: PointHeader): void {
+function writeHeader(writer: Writer, header: PointHeader, version: number): void {
   writer.int32(magic);
   writer.int16(version);
   writer.int64(header.sequence);
@@ -156,8 +163,8 @@ function readHeader(bytes: Uint8Array, reader: Reader, sequence: number): PointH
   const crc = crc32c(bytes, 0, reader.position);
   if (reader.uint32() !== crc) throw backupDamaged(`restore point ${sequence} fails its checksum`);
   if (header.sequence !== sequence) throw backupDamaged(`the object of restore point ${sequence} holds point ${header.sequence}`);
-  if (found === version) return header;
-  const problem = `restore point ${sequence} has format ${found}, but this release reads only format ${version}`;
+  if (found === firstVersion || found === arrivalsVersion) return header;
+  const problem = `restore point ${sequence} has format ${found}, but this release reads only up to format ${arrivalsVersion}`;
   throw new BackupError('NEWER_BACKUP', problem, 'use the release that made the backup, or a later one');
 }
 
@@ -181,7 +188,7 @@ function writePartition(writer: Writer, backup: PartitionBackup, indexOf: (bundl
   }
 }
 
-function readPartition(reader: Reader, bundles: readonly Bundle[]): PartitionBackup {
+function readPartition(reader: Reader, bundles: readonly Bundle[]): Omit<PartitionBackup, 'arrivalMarks'> {
   const [topicId, partition, leaderEpoch, startOffset] = [reader.uuid(), reader.unsignedVarint(), reader.int32(), reader.int64()];
   const mayBeCompacted = reader.boolean();
   const firstOffset = reader.int64();
@@ -200,6 +207,20 @@ function readPartition(reader: Reader, bundles: readonly Bundle[]): PartitionBac
     });
   }
   return { topicId, partition, leaderEpoch, startOffset, mayBeCompacted, extents };
+}
+
+function writeArrivalMarks(writer: Writer, marks: readonly ArrivalMark[]): void {
+  writer.unsignedVarint(marks.length);
+  for (const { offset, timeMs } of marks) {
+    writer.int64(offset);
+    writer.int64(timeMs);
+  }
+}
+
+function readArrivalMarks(reader: Reader): ArrivalMark[] {
+  const marks: ArrivalMark[] = [];
+  for (let left = reader.unsignedVarint(); left > 0; left--) marks.push({ offset: reader.int64(), timeMs: reader.int64() });
+  return marks;
 }
 
 function readBundle(reader: Reader, bundles: readonly Bundle[]): Bundle {

@@ -4,12 +4,13 @@
  * Every replica does this on its own, so all bytes that it adds depend only on the restore point. The log rebuilds the state of
  * its producers as a follower would, which lets it deduplicate the scheduled deliveries that were in progress.
  */
-import type { LeaderEpoch, Offset } from '@jackdaw/base';
-import type { PartitionLog } from '@jackdaw/log';
+import { floorIndex, type LeaderEpoch, type Offset } from '@jackdaw/base';
+import type { ArrivalMark, PartitionLog } from '@jackdaw/log';
 import {
   batchBaseOffset,
   batchLastOffset,
   batchLeaderEpoch,
+  batchMaxTimestamp,
   eachBatch,
   encodeBatch,
   encodeEndTxnMarker,
@@ -20,6 +21,9 @@ import { endOffsetOf, type Extent, type PartitionBackup } from '../points/catalo
 
 /** The widest range of offsets that one batch can cover. */
 const maxBatchOffsets = 2 ** 31 - 1;
+
+/** Batches are appended together only if their timestamps and arrivals are within this share of `segment.ms`. */
+const maxAppendSpread = 0.01;
 
 /** Takes a partition's extents in order. Its methods throw StorageError. */
 export class LogRestorer {
@@ -78,17 +82,26 @@ export class LogRestorer {
   }
 }
 
+/**
+ * An extent may span weeks, and a log rolls by age only between appends. One segment for all of it would keep the oldest records
+ * until the newest expire.
+ */
 function appendBatches(log: PartitionLog, batches: Buffer): void {
   const firstOffset = batchBaseOffset(batches, 0);
   if (log.logEndOffset === 0 && firstOffset > 0) log.truncateFullyAndStartAt(firstOffset);
   let start = 0;
   let expectedOffset = log.logEndOffset;
+  let startMs = -Infinity;
+  const marks = log.arrivalMarks;
+  const offsetOf = ({ offset }: ArrivalMark): Offset => offset;
   for (const position of eachBatch(batches)) {
     const baseOffset = batchBaseOffset(batches, position);
-    if (baseOffset > expectedOffset) {
+    const timeMs = Math.max(batchMaxTimestamp(batches, position), marks[floorIndex(marks, baseOffset, offsetOf)]?.timeMs ?? -1);
+    if (baseOffset > expectedOffset || timeMs - startMs > log.config.segmentMs * maxAppendSpread) {
       if (position > start) log.appendAsFollower(batches.subarray(start, position));
       fillGap(log, baseOffset, batchLeaderEpoch(batches, position));
       start = position;
+      startMs = timeMs;
     }
     expectedOffset = batchLastOffset(batches, position) + 1;
   }

@@ -106,6 +106,7 @@ async function restoreLogs(restore: LogsRestore): Promise<MissingRecords[]> {
   await forEachPartition(plan.replicas, async (replica, hasFailed) => {
     const { topicName, topicId, partition } = replica;
     const log = await logs.getOrCreate({ topicName, topicId, partition }, configs.logConfigOf(topicName));
+    log.adoptArrivalMarks(replica.arrivalMarks);
     const restorer = new LogRestorer(log, point.header.timeMs);
     pushAll(missing, await restorePartition(restorer, point, replica, { retention, skipsDamaged, onProgress, hasFailed }));
     if (hasFailed()) return;
