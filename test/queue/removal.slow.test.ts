@@ -95,16 +95,20 @@ test('the CLI and the console also remove the waiting duplicate of a delayed job
 
 test('a purge removes the jobs that are just coming due, and frees their ids', async (t) => {
   const { queue, admin, drain } = await setUp(t, 'due');
-  const ids = idsUpTo(2_000);
+  // The job topic's leader now has to load its ids, so it rejects the first delivery, which stays in flight until its retry.
+  await queue.add('old');
+  const ids = idsUpTo(20);
   await Promise.all(ids.map((jobId) => queue.add('old', { jobId, delay: '1h' })));
-  const records = await listScheduledRecords(client, { topic: 'due.schedule', limit: 1_500 });
+  const records = await listScheduledRecords(client, { topic: 'due.schedule', limit: 15 });
   onNextDrop(t, async (send) => {
     await alterScheduledRecords(client, { action: 'deliver', topic: 'due.schedule', records });
+    const query = { topic: 'due.schedule', limit: ids.length };
+    await cluster.waitFor('the delivery to begin', async () => (await listScheduledRecords(client, query)).length === 5);
     return await send();
   });
   const { waiting, delayed } = await admin.purge();
-  assert.equal(waiting + delayed, ids.length);
-  assert.ok(waiting > 0, 'some jobs have come due during the purge');
+  assert.equal(waiting + delayed, ids.length + 1);
+  assert.ok(waiting > 1, 'some jobs have come due during the purge');
   await Promise.all(ids.map((jobId) => queue.add(jobId, { jobId, delay: '1h' })));
   assert.deepEqual(await drain(), ids.toSorted());
 });
@@ -170,6 +174,7 @@ test("a redriven delayed job goes to its id's partition, whatever its key", asyn
   cluster.advanceTime('61m');
   await cluster.messages('dlq.redriven', { count: ids.length });
   await setMaxBytes(100_000);
+  for (const id of ids.slice(0, 4)) assert.equal(await queue.retry(id), true);
   assert.equal((await runJackdaw(cluster, 'queue redrive redriven')).code, 0);
   const stored = await cluster.messages('redriven', { count: ids.length });
   assert.deepEqual(

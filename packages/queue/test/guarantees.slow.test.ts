@@ -307,6 +307,15 @@ test("in an ordered queue, replace with a key leaves the other keys' jobs with t
   assert.deepEqual(await stored(), ['bob', 'ann again']);
 });
 
+test('in an ordered queue, replace without a key replaces a job that has one', async (t) => {
+  const { queue, stored } = await setUp(t, 'unkeyed', { ordered: true, partitions: 1 });
+  await queue.add('old', { jobId: 'reminder', key: 'ann', delay: '1m' });
+  await queue.replace('reminder', 'new', { delay: '2m' });
+  single.advanceTime('3m');
+  await single.waitFor('the delivery', async () => (await queue.getJobs({ state: 'delayed' })).length === 0);
+  assert.deepEqual(await stored(), ['new']);
+});
+
 test('a fetch in batch mode gets only the jobs that it asked for, but another group gets the whole batch', async (t) => {
   const { queue, client } = await setUp(t, 'batched');
   await Promise.all(numbers(40).map((i) => queue.add(i)));

@@ -20,11 +20,11 @@ const partitioners = {
 const ids = ['a', 'b', 'c'];
 const step = fc.record({
   action: fc.oneof(
-    { weight: 5, arbitrary: fc.constantFrom('add', 'addBatch', 'delay', 'delay', 'remove', 'remove', 'replace') },
+    { weight: 5, arbitrary: fc.constantFrom('add', 'addBatch', 'delay', 'delay', 'remove', 'remove', 'replace', 'replace') },
     { weight: 2, arbitrary: fc.constantFrom('cancel', 'cancel', 'cancelGenerated', 'produce', 'purge') },
   ),
   id: fc.constantFrom(...ids),
-  key: fc.constantFrom(undefined, 'ann', 'bob', 'cy'),
+  key: fc.constantFrom(undefined, undefined, 'ann', 'bob', 'cy'),
 });
 const scenario = fc.record({
   partitions: fc.integer({ min: 1, max: 5 }),
@@ -142,6 +142,8 @@ for (const [index, { partitions, ordered, startsWorkerFirst, partitioner, steps 
       if (action === 'replace') {
         await queue.replace(id, data, { key, delay: '10m' });
         model.replace(job);
+        const delayed = await queue.getJobs({ state: 'delayed' });
+        assert.deepEqual(new Set(delayed.map((one) => one.data)), new Set(model.delayed.map((one) => one.data)), what);
       }
       if (action === 'cancelGenerated') {
         const generated = await queue.add(data, { key, delay: '10m' });
