@@ -31,6 +31,21 @@ test('H3: on a replaced disk, the only replica continues after its tiered record
   assert.deepEqual(await jackdaw.values('orders'), [...first, ...second, ...last]);
 });
 
+test('health names an empty store and a corrupt manifest, and recovers with the store', async (context) => {
+  const cluster = await TieredCluster.start(context);
+  const { jackdaw } = cluster;
+  await jackdaw.createTopic('orders', { configs: tiered });
+  await writeToTier(cluster, first);
+  let remount = (): void => undefined;
+  await restartAll(jackdaw, () => (remount = cluster.unmountStore()));
+  await cluster.whenUnhealthy(/Tier unreadable: +broker 1 .*tier-id should contain[^]*mount the store/);
+  await restartAll(jackdaw, remount);
+  assert.deepEqual(await jackdaw.values('orders'), first);
+  assert.match(await cluster.run('cluster health'), /Healthy: +yes/);
+  await restartAll(jackdaw, () => writeFileSync(cluster.objects('manifest')[0] ?? '', 'corrupt'));
+  await cluster.whenUnhealthy(/Tier unreadable: .*manifests of 1 partition/);
+});
+
 for (const [state, gapStart] of [
   ['has lost its folder', 3],
   ['has an older manifest', 10],
@@ -58,6 +73,7 @@ for (const [state, gapStart] of [
     else await jackdaw.waitFor('the records before the gap', async () => (await cluster.fetch('orders', 3)).sizeBytes > 0);
     assert.equal((await cluster.list('orders', Date.now() + 60_000)).errorCode, ErrorCode.NONE);
 
+    await cluster.whenUnhealthy(/Gap in the tier/);
     const [, command = ''] = /`jackdaw (topic trim .*?)`/.exec(await cluster.run('cluster health')) ?? [];
     assert.equal(command, 'topic trim orders:0 --before-offset 20');
     await cluster.run(`${command} --yes`);

@@ -79,7 +79,10 @@ test('H1: a deletion that was rolled back removes nothing from the disk', async 
   const cluster = await TieredCluster.start(context);
   const rollBack = await copyAndContinue(cluster);
   await deleteRecords(cluster.client, [{ topic: 'orders', partition: 0, beforeOffset: 210 }]);
+  await cluster.jackdaw.waitFor('the deletion', () => Promise.resolve(cluster.objects('.piece').length === 0));
   await rollBackWithoutStore(cluster, rollBack);
+  await cluster.whenHealthReports(/lacks offsets 0 to 9 of orders-0/);
+  await cluster.run('topic trim orders:0 --before-offset 10 --yes');
   await expectInTier(cluster, [...base, ...real]);
 });
 
@@ -89,6 +92,7 @@ test('a topic that was deleted after the copy returns with the records on its di
   await deleteTopics(cluster.client, ['orders']);
   await cluster.jackdaw.waitFor('the purge', () => Promise.resolve(cluster.objects('manifest').length === 0));
   await restartAll(cluster.jackdaw, rollBack);
+  await claimStore(cluster);
   await cluster.whenHealthReports(/jackdaw topic trim orders:0 --before-offset 10/);
   await cluster.run('topic trim orders:0 --before-offset 10 --yes');
   await expectInTier(cluster, base);
@@ -111,7 +115,7 @@ test('H12: a copy changes nothing in the store, even after restarts and the dele
   await cluster.restartClient();
   await jackdaw.produce('orders', real);
   await deleteTopics(cluster.client, ['orders']);
-  assert.match(await cluster.run('cluster health'), /Store is ahead: .*manifest[^]*jackdaw cluster claim-store/);
+  assert.match(await cluster.run('cluster health'), /Store is ahead: .*it has a newer[^]*jackdaw cluster claim-store/);
   assert.match(await cluster.run('cluster claim-store'), /requires confirmation/);
   assert.deepEqual(contents(), original);
   await claimStore(cluster);

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { alterConfigs, apis, type Cluster } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { runCli } from '../backup/warm-cli.ts';
 
@@ -118,6 +119,18 @@ export class TieredCluster {
   async run(args: string): Promise<string> {
     const { stdout, stderr } = await runCli([...args.split(' '), '-b', this.jackdaw.bootstrapServers], this.jackdaw.directory);
     return stdout + stderr;
+  }
+
+  /** Waits until `cluster health --exit-code` fails and prints the pattern. The brokers must stay ready and safe to restart. */
+  async whenUnhealthy(pattern: RegExp): Promise<void> {
+    const args = ['cluster', 'health', '--exit-code', '-b', this.jackdaw.bootstrapServers];
+    await retryUntil(`cluster health to report ${pattern}`, async () => {
+      const { code, stdout } = await runCli(args, this.jackdaw.directory);
+      assert.match(stdout, pattern);
+      assert.equal(code, 1);
+      for (const path of ['/health/ready', '/health/settled']) assert.match(await this.adminPage(path), /"status":"ok"/);
+      return true;
+    });
   }
 
   async adminPage(path: string, brokerId = 1): Promise<string> {

@@ -91,4 +91,8 @@ export interface StoreState {
   readonly foreignObject: string | null;
   /** An operator has allowed the backup to continue after whichever restore point it finds. Its next point ends that. */
   readonly acceptsAnyPoint: boolean;
+  /** Names the tier's heartbeat object, and is empty until there is one. It is random, because cluster ids can repeat. */
+  readonly heartbeatId: string;
+  /** The latest heartbeat that this cluster has begun to write. If it is 0, the cluster continues whichever it finds. */
+  readonly heartbeat: number;
 }

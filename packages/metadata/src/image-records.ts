@@ -40,7 +40,9 @@ export function* recordsOf(image: ImageContents): Generator<MetadataRecord, void
   yield* image.tiers.toRecords();
   if (image.backupId !== null) yield { type: 'backup', backupId: image.backupId, pointSequence: image.backupSequence };
   const { storeState } = image;
-  if (storeState.foreignObject !== null || storeState.acceptsAnyPoint) yield { type: 'storeState', ...storeState };
+  if (storeState.foreignObject !== null || storeState.acceptsAnyPoint || storeState.heartbeatId !== '') {
+    yield { type: 'storeState', ...storeState };
+  }
   if (image.nextProducerId > 0) {
     yield { type: 'producerIds', brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId };
   }

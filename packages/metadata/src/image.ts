@@ -72,7 +72,7 @@ export class MetadataImage {
    * the cluster's disks were rolled back.
    */
   backupSequence = 0;
-  storeState: StoreState = { foreignObject: null, acceptsAnyPoint: false };
+  storeState: StoreState = { foreignObject: null, acceptsAnyPoint: false, heartbeatId: '', heartbeat: 0 };
   readonly #topicsById = new Map<string, TopicImage & { readonly partitions: Map<number, PartitionRegistration> }>();
   readonly #topicIdsByName = new Map<string, string>();
   /** Maps the normalized form of each topic name that contains `.` or `_` to the actual name. */
@@ -224,7 +224,12 @@ export class MetadataImage {
         return this.#tiers.replay(record);
       case 'storeState':
         if (delta !== undefined) delta.tiersChanged = true;
-        this.storeState = { foreignObject: record.foreignObject, acceptsAnyPoint: record.acceptsAnyPoint };
+        this.storeState = {
+          foreignObject: record.foreignObject,
+          acceptsAnyPoint: record.acceptsAnyPoint,
+          heartbeatId: record.heartbeatId,
+          heartbeat: record.heartbeat,
+        };
         return;
       case 'backup':
         this.backupId = record.backupId;

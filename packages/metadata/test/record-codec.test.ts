@@ -71,7 +71,7 @@ const everyType: readonly MetadataRecord[] = [
     startOffset: 5,
     endOffset: 2 ** 40,
   },
-  { type: 'storeState', foreignObject: 'a manifest', acceptsAnyPoint: true },
+  { type: 'storeState', foreignObject: 'a manifest', acceptsAnyPoint: true, heartbeatId: '0a1b2c3d', heartbeat: 7 },
   { type: 'clearElr', topicName: '' },
   {
     type: 'accessControlEntry',

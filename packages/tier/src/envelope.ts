@@ -18,7 +18,7 @@ export interface ObjectFormat {
 }
 
 const version = 1;
-const trailerBytes = 8;
+export const trailerBytes = 8;
 export const envelopeBytes = 6 + trailerBytes;
 
 export function encodeEnvelope({ magic }: ObjectFormat, writeBody: (writer: Writer) => void): Uint8Array {
@@ -32,6 +32,11 @@ export function encodeEnvelope({ magic }: ObjectFormat, writeBody: (writer: Writ
   const crcPosition = bytes.length - 4;
   new DataView(bytes.buffer, bytes.byteOffset).setUint32(crcPosition, crc32c(bytes, 0, crcPosition));
   return bytes;
+}
+
+/** Returns the size of the frame that ends with this trailer. It is unverified until the frame is decoded. */
+export function frameBytesOf(trailer: Uint8Array): number {
+  return new Reader(trailer).int32();
 }
 
 /**

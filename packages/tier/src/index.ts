@@ -3,8 +3,9 @@
  *
  * The broker's half, which does the I/O, is `packages/broker/src/features/tier`.
  */
-export { TierFormatError } from './envelope.ts';
+export { frameBytesOf, TierFormatError, trailerBytes } from './envelope.ts';
 export { endOfEpoch, epochAt, epochsBetween, joinEpochs, type EpochStart } from './epoch-history.ts';
+export { rewindManifest } from './rewind.ts';
 export { lastGapOf, type TierGap } from './gaps.ts';
 export {
   claimManifest,
@@ -28,6 +29,7 @@ export {
 } from './manifest.ts';
 export {
   clusterPrefixOf,
+  heartbeatKeyOf,
   manifestKeyOf,
   parsePieceKey,
   partitionPrefixOf,

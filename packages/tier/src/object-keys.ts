@@ -2,6 +2,7 @@
  * The keys of the tier's objects, relative to the store's prefix:
  *
  *     CLUSTER/tier-id
+ *     CLUSTER/heartbeats/HEARTBEAT-ID
  *     CLUSTER/topics/TOPIC-ID/GENERATION/PARTITION/manifest
  *     CLUSTER/topics/TOPIC-ID/GENERATION/PARTITION/BASE-OFFSET-UPLOAD-ID.piece
  *
@@ -30,6 +31,10 @@ export function clusterPrefixOf(clusterId: string): string {
 /** Returns the key of the object whose content identifies this store as the one that holds the cluster's tiered data. */
 export function storeIdKeyOf(clusterId: string): string {
   return `${clusterPrefixOf(clusterId)}tier-id`;
+}
+
+export function heartbeatKeyOf(clusterId: string, heartbeatId: string): string {
+  return `${clusterPrefixOf(clusterId)}heartbeats/${heartbeatId}`;
 }
 
 export function topicPrefixOf(clusterId: string, { topicId, generation }: TopicGeneration): string {

@@ -34,6 +34,8 @@ const empty: DescribeHealthResponse = {
   sharedAddresses: [],
   damage: [],
   foreignStoreObject: '',
+  hasTier: false,
+  tierFaults: [],
   tierGaps: [],
   droppedLogLines: 0,
   lastLogDropMs: 0,

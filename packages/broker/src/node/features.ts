@@ -8,6 +8,7 @@ import { clientHost, deadLetterEnableKey, largestConfigBytes, replicasPerBroker 
 import { defaultDeadLetterTopic } from '@jackdaw/protocol';
 import type { BrokerFeatures, BrokerServices } from '../api/dispatch/broker-services.ts';
 import { BackupService } from '../features/backup/backup-service.ts';
+import { BackupFolder } from '../features/backup/points/backup-folder.ts';
 import { DedupService } from '../features/dedup/dedup-service.ts';
 import { hasTier } from '../runtime/config/broker-config.ts';
 import type { BrokerFeature } from '../features/host/broker-feature.ts';
@@ -187,6 +188,11 @@ function createTier(
     whenApplied,
     ...retentionTimeOf(logManager),
     limitExpiry: (replica) => unfinishedJobs.limitExpiry(replica),
+    findPointAfter: async (store, backupId, after) => {
+      const folder = new BackupFolder({ store, clock: platform.clock, scheduler: platform.scheduler, attempts: 1 }, backupId);
+      for await (const { sequence } of folder.points(after + 1, 1)) return { key: folder.pointKey(sequence), sequence };
+      return null;
+    },
     topicConfigs,
     controller,
     responseMemory,

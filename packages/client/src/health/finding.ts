@@ -26,6 +26,7 @@ export type FindingKind =
   | 'low_disk'
   | 'damaged_data'
   | 'tier_gap'
+  | 'tier_unreadable'
   | 'store_ahead'
   | 'dropped_logs'
   | 'ignored_config'

@@ -1,8 +1,9 @@
 /**
  * RecordManifest, ReportStoreAhead and AlterStore, which keep the metadata and the object store in step (H12).
  *
- * A cluster records each manifest revision and each restore point before it writes it. A later one in the store was therefore
- * written by another copy of the cluster, or by this one before its disks were rolled back. Only an operator knows which.
+ * A cluster records each manifest revision, restore point and heartbeat before it writes it. A later one in the store was
+ * therefore written by another copy of the cluster, or by this one before its disks were rolled back. Only an operator knows
+ * which.
  */
 import {
   storeActions,
@@ -43,7 +44,7 @@ function isLate(mark: ManifestMark, former: ManifestMark): boolean {
 export function reportStoreAhead(image: MetadataImage, { foreignObject }: ReportStoreAheadRequest): Result {
   if (!supportsStoreRecords(image)) return rejected(unsupported);
   if (image.storeState.foreignObject !== null) return accepted([]);
-  return accepted([{ type: 'storeState', foreignObject, acceptsAnyPoint: false }]);
+  return accepted([{ type: 'storeState', ...image.storeState, foreignObject, acceptsAnyPoint: false }]);
 }
 
 export function alterStore(image: MetadataImage, { action }: AlterStoreRequest): Result {
@@ -68,7 +69,7 @@ function* claimRecords(image: MetadataImage): Generator<MetadataRecord> {
       yield { type: 'tierManifest', topicId, partition, leaderEpoch: -1, revision: anyRevision, startOffset, endOffset };
     }
   }
-  yield { type: 'storeState', foreignObject: null, acceptsAnyPoint: image.backupId !== null };
+  yield { type: 'storeState', ...image.storeState, foreignObject: null, acceptsAnyPoint: image.backupId !== null, heartbeat: 0 };
 }
 
 export function failedStoreRequest(error: ApiError): AlterStoreResponseDraft {

@@ -5,7 +5,7 @@
 import { isInternalTopic, type UpdateTiersRequest, type UpdateTiersResponseDraft } from '@jackdaw/protocol';
 import type { ConfigMap } from '../config/config-view.ts';
 import { isTierEnabled, isTrue, validateTieredTopic } from '../config/validate-tier.ts';
-import { hasTierCapability } from '../features.ts';
+import { hasTierCapability, supportsStoreRecords } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { configResourceTypes, tierFolderConfig, type MetadataRecord } from '../records.ts';
 import { brokersAwaitingRestore } from '../restore-traces.ts';
@@ -95,17 +95,25 @@ export function missingTierRecords(image: MetadataImage, { prng }: ControllerCon
   return records;
 }
 
-/** UpdateTiers: adopts the first store that a broker reports, and forgets the generations that were purged from that store. */
+/**
+ * UpdateTiers: adopts the first store that a broker reports, forgets the generations that were purged from that store, and
+ * records its heartbeat.
+ */
 export function updateTiers(
-  { tiers }: MetadataImage,
+  image: MetadataImage,
   request: UpdateTiersRequest,
-  { nextIndex }: ControllerContext,
+  { nextIndex, prng }: ControllerContext,
 ): OperationResult<UpdateTiersResponseDraft> {
+  const { tiers, storeState } = image;
   const storeId = tiers.isEmpty ? null : (tiers.storeId ?? request.storeId);
   const records: MetadataRecord[] = [];
   if (storeId === request.storeId) {
     if (tiers.storeId === null || request.needsCommit) records.push({ type: 'tierStore', storeId });
     for (const tier of request.purged) if (tiers.isDeleting(tier)) records.push(tierRecordOf(tier, 'purged'));
+    if (request.heartbeat > storeState.heartbeat && storeState.foreignObject === null && supportsStoreRecords(image)) {
+      const heartbeatId = storeState.heartbeatId || prng.uint32().toString(16).padStart(8, '0');
+      records.push({ type: 'storeState', ...storeState, heartbeatId, heartbeat: request.heartbeat });
+    }
   }
   return { records, response: { ...noError, storeId, metadataOffset: records.length > 0 ? nextIndex : -1 }, events: [] };
 }

@@ -97,6 +97,21 @@ test('H12: a store that is ahead stops all manifests until it is claimed, also a
   assert.equal(mark()?.revision, 9);
 });
 
+test('H12: the heartbeat only rises, survives a snapshot, and starts anew after a claim', () => {
+  const { cluster } = newTieredCluster();
+  const beat = (heartbeat: number): number => {
+    cluster.handle(updateTiersKey, { storeId: 's', purged: [], needsCommit: true, heartbeat });
+    return cluster.image.storeState.heartbeat;
+  };
+  assert.deepEqual([5, 3].map(beat), [5, 5]);
+  const { storeState } = cluster.image;
+  assert.deepEqual(decodeSnapshot(encodeSnapshot(cluster.image), { index: 1, term: 1 }).storeState, storeState);
+  cluster.handle(reportStoreAheadKey, { foreignObject: 'a heartbeat' });
+  assert.equal(beat(6), 5);
+  cluster.handle(ApiKey.AlterStore, { action: storeActions.claim });
+  assert.deepEqual(cluster.image.storeState, { ...storeState, heartbeat: 0 });
+});
+
 test('H12: only an operator lowers the number of the restore points', () => {
   const cluster = newCluster();
   const confirm = (pointSequence: number): unknown => cluster.handle(confirmBackupKey, { proposedId: 'ab', pointSequence });

@@ -129,6 +129,18 @@ export const describeHealthResponse = message(
     foreignStoreObject: tagged(30, string),
     /** Some of the led partitions whose tier lacks records. `topic` is null if the user may not describe it. */
     tierGaps: tagged(31, array({ topic: nullable(string), partition: int32, startOffset: int64, endOffset: int64 })),
+    /** Whether the cluster has tiered topics. */
+    hasTier: tagged(32, boolean),
+    /** The reasons why this broker cannot read tiered records, other than gaps and a store that is ahead. */
+    tierFaults: tagged(
+      33,
+      array({
+        /** `not_configured`, `wrong_store`, `lost_manifest` or `outage`. A newer release may add more. */
+        cause: string,
+        /** A clause that names no user's topic. */
+        reason: string,
+      }),
+    ),
     /** Some of the stored configs that brokers ignore, because their values are invalid. */
     ignoredConfigs: tagged(
       8,

@@ -4,7 +4,7 @@
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { boolean, int16, int32, int64, int8, message, nullable, string, uuid } from '../schema.ts';
+import { boolean, int16, int32, int64, int8, message, nullable, string, tagged, uuid } from '../schema.ts';
 
 const manifestFields = {
   topicId: uuid,
@@ -24,7 +24,7 @@ export const tierManifestRecord = message(
 /** `StoreState` in the metadata package describes the fields. */
 export const storeStateRecord = message(
   { name: 'StoreStateRecord', key: 20_014, versions: [0, 0], flexibleFrom: 0 },
-  { foreignObject: nullable(string), acceptsAnyPoint: boolean },
+  { foreignObject: nullable(string), acceptsAnyPoint: boolean, heartbeatId: tagged(0, string), heartbeat: tagged(1, int64) },
 );
 
 export const recordManifestKey = 20_021;

@@ -3,7 +3,7 @@
  * far above Kafka's.
  */
 import type { Body, Draft } from '../schema.ts';
-import { array, boolean, int16, int64, int8, message, nullable, string, uuid } from '../schema.ts';
+import { array, boolean, int16, int64, int8, message, nullable, string, tagged, uuid } from '../schema.ts';
 
 /** Sets the state of the objects that a topic writes between enabling its tier and disabling it. */
 export const tierRecord = message(
@@ -35,6 +35,8 @@ export const updateTiersRequest = message(
      * If true, the controller commits an entry even if nothing changes. The commit proves that it is still the active controller.
      */
     needsCommit: boolean,
+    /** The heartbeat that the broker is about to write to the store, or 0. Requires `jackdaw.version` 8. */
+    heartbeat: tagged(0, int64),
   },
 );
 export type UpdateTiersRequest = Body<typeof updateTiersRequest>;

@@ -31,6 +31,13 @@ export interface MissingRecords {
   readonly endOffset: Offset;
 }
 
+/** A reason why this broker cannot read tiered records. */
+export interface TierFault {
+  readonly cause: 'not_configured' | 'wrong_store' | 'lost_manifest' | 'outage';
+  /** A clause that names no topic. */
+  readonly reason: string;
+}
+
 export interface BrokerFeature {
   /** The tasks that run while this broker leads a partition. The broker refreshes and closes them. */
   readonly leaderTasks?: Pick<LeaderTasks<unknown, LeaderTask>, 'refresh' | 'close'>;
@@ -50,6 +57,8 @@ export interface BrokerFeature {
   warnings?(): readonly string[];
   /** Returns the ranges that the cluster's health lists as missing. */
   missingRecords?(): readonly MissingRecords[];
+  /** Returns the faults that the cluster's health lists for this broker. */
+  tierFaults?(): readonly TierFault[];
   /** Called once for each scrape of /metrics. */
   metrics?(): FeatureMetrics;
   /** Called once at shutdown, after the clients have been disconnected and the leader tasks aborted. */

@@ -5,7 +5,7 @@ import type { ChooseChecks } from '../../core/append/topic-checks.ts';
 import type { FeatureMetrics } from '../../runtime/metrics/family.ts';
 import type { Partition } from '../../core/replica/partition.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
-import type { BrokerFeature, DeletionLimit, MissingRecords, RequestedDeletion } from './broker-feature.ts';
+import type { BrokerFeature, DeletionLimit, MissingRecords, RequestedDeletion, TierFault } from './broker-feature.ts';
 
 /** The restrictions that features place on clients' changes to a topic. */
 export type TopicRestrictions = Pick<FeatureHost, 'limitDeletion' | 'checkNewPartitions'>;
@@ -63,6 +63,10 @@ export class FeatureHost {
 
   missingRecords(): MissingRecords[] {
     return this.#features.flatMap((feature) => feature.missingRecords?.() ?? []);
+  }
+
+  tierFaults(): TierFault[] {
+    return this.#features.flatMap((feature) => feature.tierFaults?.() ?? []);
   }
 
   metrics(): FeatureMetrics[] {

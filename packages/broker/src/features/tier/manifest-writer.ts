@@ -21,6 +21,7 @@ import {
   encodeManifest,
   manifestKeyOf,
   parsePieceKey,
+  rewindManifest,
   tierEndOf,
   withStart,
   type LeaderLog,
@@ -29,6 +30,7 @@ import {
 import { describeLaterGeneration } from '../../core/quorum/generation.ts';
 import { TaskQueue } from '../../runtime/time/task-queue.ts';
 import { findDivergence, type ComparedTiers } from './find-divergence.ts';
+import { findStoredPieces } from './stored-pieces.ts';
 import { asBuffer, isStoreError } from './tier-store.ts';
 
 type Recorded = Omit<ManifestMark, 'leaderEpoch'>;
@@ -207,10 +209,11 @@ export class ManifestWriter {
     return true;
   }
 
-  async #claim(found: Manifest | null, change: ManifestChange): Promise<Manifest> {
+  async #claim(stored: Manifest | null, change: ManifestChange): Promise<Manifest> {
     const { leaderLog, registry, onDiverged } = this.#options;
     const log = leaderLog();
-    if (found !== null) await this.#expectClaimable(found, log);
+    if (stored !== null) await this.#expectClaimable(stored, log);
+    const found = stored && (await this.#withoutUnknownDeletions(stored, log));
     this.#expectComplete(found, log, change);
     if (found === null) return claimManifest(null, log, null);
     const divergence = await findDivergence(this.#options, found, log);
@@ -219,6 +222,19 @@ export class ManifestWriter {
     // An older version of the manifest may predate a deletion, whose records must not count as lost.
     const deletedEndOffset = Math.min(registry.mark()?.startOffset ?? 0, log.localStartOffset);
     return withStart(claimManifest(found, log, divergence), deletedEndOffset, log);
+  }
+
+  /**
+   * A deletion takes effect only once the metadata has it. Any other was made by a copy of the cluster, has been rolled back, or
+   * was interrupted before a client saw it. Its records are kept if the store still has them, and are otherwise a gap.
+   */
+  async #withoutUnknownDeletions(found: Manifest, { localStartOffset, nowMs }: LeaderLog): Promise<Manifest> {
+    const mark = this.#options.registry.mark();
+    if (mark === null) return found;
+    const hasOffsets = mark.endOffset > 0;
+    if (mark.revision !== anyRevision && !(hasOffsets && found.startOffset > mark.startOffset)) return found;
+    const startOffset = Math.min(found.startOffset, hasOffsets ? mark.startOffset : localStartOffset);
+    return rewindManifest(found, { startOffset, localStartOffset, stored: await findStoredPieces(this.#options, found), nowMs });
   }
 
   /** Throws if the manifest lacks records that were tiered and have left the disk, unless `change` deletes them. */

@@ -13,6 +13,7 @@ export function missingTier(image: () => MetadataImage, warn: (message: string) 
   const warnings = (): string[] => (image().tiers.active.size > 0 ? [warning] : []);
   return {
     warnings,
+    tierFaults: () => (image().tiers.active.size > 0 ? [{ cause: 'not_configured', reason: 'its config has no tier' }] : []),
     onMetadata: ({ tiersChanged }) => {
       if (tiersChanged) for (const message of warnings()) warn(message);
     },

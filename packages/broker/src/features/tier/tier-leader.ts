@@ -236,7 +236,7 @@ export class TierLeader implements LeaderTask, RemoteLog {
     const expiryLimit = this.#resources.broker.limitExpiry(this.#leadership.replica);
     this.deleteBefore(logStartOf(manifest, this.#localLog(), this.#settings(), expiryLimit));
     this.#run('upload', () => this.#upload());
-    this.#run('delete objects', () => this.#deleteObjects(manifest));
+    if (this.#resources.store.allowsDeletions) this.#run('delete objects', () => this.#deleteObjects(manifest));
   }
 
   /** The part of `maintain` that frees the brokers' disks without deleting any record from the topic. */

@@ -36,7 +36,7 @@ export class TierPurger {
 
   /** Starts a round unless one is in progress. Call it right after the store has passed its check. */
   maybeStart(): void {
-    if (this.#isRunning) return;
+    if (this.#isRunning || !this.#store.allowsDeletions) return;
     this.#isRunning = true;
     const onFailure = (error: unknown): string => {
       rethrowIfAssertion(error);

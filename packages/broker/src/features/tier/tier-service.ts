@@ -6,7 +6,7 @@
 import { expectDefined, Slices, type Timer } from '@jackdaw/base';
 import type { MetadataDelta } from '@jackdaw/metadata';
 import type { ObjectStore } from '@jackdaw/store';
-import type { BrokerFeature, MissingRecords } from '../host/broker-feature.ts';
+import type { BrokerFeature, MissingRecords, TierFault } from '../host/broker-feature.ts';
 import { LeaderTasks } from '../host/leader-tasks.ts';
 import { gauge, type FeatureMetrics } from '../../runtime/metrics/family.ts';
 import { TierLeader } from './tier-leader.ts';
@@ -99,6 +99,14 @@ export class TierService implements BrokerFeature {
     return [...this.leaderTasks.entries()].flatMap(([{ topicName, partition }, { gap }]) =>
       gap === null ? [] : { topic: topicName, partition, ...gap },
     );
+  }
+
+  tierFaults(): TierFault[] {
+    const { fault } = this.#resources.store;
+    if (fault !== null) return this.#broker.image().tiers.active.size > 0 ? [fault] : [];
+    const lost = [...this.leaderTasks.entries()].filter(([, task]) => task.gap === null && task.manifestFailure?.isLost === true);
+    if (lost.length === 0) return [];
+    return [{ cause: 'lost_manifest', reason: `the manifests of ${lost.length} partition(s) are missing or corrupt` }];
   }
 
   metrics(): FeatureMetrics {

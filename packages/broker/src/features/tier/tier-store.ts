@@ -5,8 +5,12 @@
  * writes a random id into it, which the metadata then records. Without that check, a misspelled bucket, an unmounted disk or a
  * directory that the brokers do not share would look like an empty tier. Consumers would skip records, and uploads would be lost
  * (H1, H4).
+ *
+ * The store must not be ahead of the metadata either (H12). Each check compares its heartbeat and its restore points, even if the
+ * backup is off. The partitions' leaders compare their manifests.
  */
 import { errorMessageOf } from '@jackdaw/base';
+import { supportsStoreRecords } from '@jackdaw/metadata';
 import {
   errorName,
   ErrorCode,
@@ -19,8 +23,10 @@ import {
 import { checkConditionalWrites, StoreError, type GetOptions, type ObjectStore } from '@jackdaw/store';
 import { clusterPrefixOf, storeIdKeyOf, type TopicGeneration } from '@jackdaw/tier';
 import { controllerApis } from '../../core/quorum/controller-apis.ts';
-import { storeAheadProblem } from '../../core/quorum/store-ahead.ts';
+import { failAsStoreIsAhead, storeAheadProblem } from '../../core/quorum/store-ahead.ts';
 import { withTimeout } from '../../runtime/rpc/pending-calls.ts';
+import type { TierFault } from '../host/broker-feature.ts';
+import { StoreHeartbeat, type StoredHeartbeat } from './store-heartbeat.ts';
 import type { TieringBroker } from './tiering-broker.ts';
 
 /** A check that takes longer is reported in the broker's health. */
@@ -28,25 +34,35 @@ const slowCheckMs = 5_000;
 const controllerTimeoutMs = 10_000;
 const maxStoreIdBytes = 1024;
 
+class WrongStoreError extends Error {}
+
 export class TierStore {
   readonly objects: ObjectStore;
   readonly #broker: TieringBroker;
+  readonly #heartbeat: StoreHeartbeat;
   #hasConditionalWrites = false;
   /** The store id that the last completed check found in the store and matched with the metadata, or null. */
   #verifiedId: string | null = null;
-  #failure: string | null = null;
+  #failure: TierFault | null = null;
   #checking: { readonly startedMs: number; readonly done: Promise<boolean> } | null = null;
 
   constructor(objects: ObjectStore, broker: TieringBroker) {
     this.objects = objects;
     this.#broker = broker;
+    this.#heartbeat = new StoreHeartbeat(broker, this);
   }
 
   /** The reason why the store is unusable or slow, or null. */
   get problem(): string | null {
+    return storeAheadProblem(this.#broker.image()) ?? this.fault?.reason ?? null;
+  }
+
+  /** Like `problem`, but null if the store is ahead, which concerns the whole cluster. */
+  get fault(): TierFault | null {
+    if (this.#isAhead) return null;
     const waitedMs = this.#broker.clock.monotonicMs() - (this.#checking?.startedMs ?? Infinity);
     const slow = waitedMs > slowCheckMs ? `${this.objects.url} has not responded for ${Math.floor(waitedMs / 1_000)} s` : null;
-    return storeAheadProblem(this.#broker.image()) ?? this.#failure ?? slow;
+    return this.#failure ?? (slow === null ? null : { cause: 'outage', reason: slow });
   }
 
   /**
@@ -62,6 +78,11 @@ export class TierStore {
     return this.isVerified && !this.#isAhead;
   }
 
+  /** Whether the tier may begin to delete objects. */
+  get allowsDeletions(): boolean {
+    return this.isWritable && this.#heartbeat.hasWaitedForOriginal;
+  }
+
   get #isAhead(): boolean {
     return this.#broker.image().storeState.foreignObject !== null;
   }
@@ -72,7 +93,7 @@ export class TierStore {
    */
   onMetadata(): void {
     const { tiers } = this.#broker.image();
-    if (tiers.isEmpty) this.#failure = null;
+    if (tiers.isEmpty || this.#isAhead) this.#failure = null;
     if (tiers.storeId !== this.#verifiedId) this.#verifiedId = null;
   }
 
@@ -95,7 +116,8 @@ export class TierStore {
 
   /** Tells the controller that these generations have no objects left. */
   async reportPurged(purged: TopicGeneration[]): Promise<void> {
-    if (this.#verifiedId !== null) await this.#updateTiers({ storeId: this.#verifiedId, purged, needsCommit: false });
+    if (this.#verifiedId !== null)
+      await this.#updateTiers({ storeId: this.#verifiedId, purged, needsCommit: false, heartbeat: 0 });
   }
 
   async recordManifest(request: RecordManifestRequest): Promise<void> {
@@ -105,10 +127,17 @@ export class TierStore {
   }
 
   /** Resolves once the local image has every change that was committed before this call. */
-  async confirmMetadata(): Promise<void> {
+  confirmMetadata(): Promise<void> {
+    return this.#commit(this.#verifiedId, 0);
+  }
+
+  recordHeartbeat(heartbeat: number): Promise<void> {
+    return this.#commit(this.#verifiedId, heartbeat);
+  }
+
+  async #commit(storeId: string | null, heartbeat: number): Promise<void> {
     const { timers, whenApplied } = this.#broker;
-    const storeId = this.#verifiedId;
-    const response = storeId === null ? null : await this.#updateTiers({ storeId, purged: [], needsCommit: true });
+    const response = storeId === null ? null : await this.#updateTiers({ storeId, purged: [], needsCommit: true, heartbeat });
     if (response?.storeId !== storeId) throw new Error(`${this.objects.url} is no longer the cluster's store`);
     const timeoutError = (): Error => new Error('the metadata of this broker is behind');
     await withTimeout(whenApplied(response.metadataOffset), { timers, timeoutMs: controllerTimeoutMs, timeoutError });
@@ -120,8 +149,9 @@ export class TierStore {
       this.#failure = null;
       return this.isWritable;
     } catch (error) {
-      this.#failure = errorMessageOf(error);
-      this.#broker.warn({ reason: this.#failure }, 'the object store is unavailable');
+      const reason = errorMessageOf(error);
+      this.#failure = { cause: error instanceof WrongStoreError ? 'wrong_store' : 'outage', reason };
+      this.#broker.warn({ reason }, 'the object store is unavailable');
       return false;
     } finally {
       this.#checking = null;
@@ -142,14 +172,37 @@ export class TierStore {
     let found = await this.#readId();
     if (expected === null) {
       found ??= await this.#createId();
-      expected = (await this.#updateTiers({ storeId: found, purged: [], needsCommit: false })).storeId;
+      expected = (await this.#updateTiers({ storeId: found, purged: [], needsCommit: false, heartbeat: 0 })).storeId;
     }
-    this.#verifiedId = found === expected ? found : null;
-    if (expected === null || found === expected) return;
-    throw new Error(
+    if (found !== null && found === expected) {
+      const heartbeat = await this.#heartbeat.read();
+      await this.#expectNotAhead(found, heartbeat);
+      this.#verifiedId = found;
+      return this.#heartbeat.onCheckPassed(heartbeat);
+    }
+    this.#verifiedId = null;
+    if (expected === null) return;
+    throw new WrongStoreError(
       `${this.objects.url} does not have this cluster's tier: ${storeIdKeyOf(folder())} should contain ${expected}, but ` +
         `${found === null ? 'is missing' : 'has another id'}. Give every broker the same jackdaw.store.url`,
     );
+  }
+
+  async #expectNotAhead(storeId: string, heartbeat: StoredHeartbeat | null): Promise<void> {
+    const { image, controller, findPointAfter } = this.#broker;
+    if (!supportsStoreRecords(image())) return;
+    const { backupId, backupSequence } = image();
+    const point = backupId === null || backupSequence === 0 ? null : await findPointAfter(this.objects, backupId, backupSequence);
+    const newerKey = (): string | null => {
+      const { storeState, backupSequence: recorded } = image();
+      if (point !== null && !storeState.acceptsAnyPoint && point.sequence > recorded) return point.key;
+      return heartbeat !== null && storeState.heartbeat > 0 && heartbeat.value > storeState.heartbeat ? heartbeat.key : null;
+    };
+    if (newerKey() === null) return;
+    // Another broker of this cluster may have written the object, so compare again with current metadata.
+    await this.#commit(storeId, 0);
+    const key = newerKey();
+    if (key !== null) await failAsStoreIsAhead(controller, `it has a newer ${key}`);
   }
 
   async #readId(): Promise<string | null> {

@@ -2,6 +2,7 @@
 import type { EventLoop, Limits, NodeId, Offset, RaftIndex, Randomness, Timers } from '@jackdaw/base';
 import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
+import type { ObjectStore } from '@jackdaw/store';
 import type { ResponseMemory } from '../../core/net/response-memory.ts';
 import type { ControllerClient } from '../../core/quorum/controller-client.ts';
 import type { Partition } from '../../core/replica/partition.ts';
@@ -26,6 +27,12 @@ export interface TieringBroker extends EventLoop {
   readonly mayDeleteByAge: () => boolean;
   /** Returns the offset from which records are kept past `retention.ms`, or Infinity. */
   readonly limitExpiry: (replica: Partition) => Offset;
+  /** Resolves to a restore point of the backup whose number is above `sequence`, or to null. */
+  readonly findPointAfter: (
+    store: ObjectStore,
+    backupId: string,
+    sequence: number,
+  ) => Promise<{ readonly key: string; readonly sequence: number } | null>;
   readonly topicConfigs: Pick<TopicConfigs, 'of' | 'tierSettingsOf'>;
   readonly controller: Pick<ControllerClient, 'call'>;
   readonly responseMemory: Pick<ResponseMemory, 'overdraw' | 'release' | 'buffers'>;

@@ -28,7 +28,7 @@ export interface HealthMonitorParts extends PeerSourceParts {
     readonly replicas: Pick<ReplicaManager, 'get' | 'partitions'>;
     readonly tails: Pick<UncommittedTails, 'handoverMs'>;
   };
-  readonly features: Pick<FeatureHost, 'missingRecords'>;
+  readonly features: Pick<FeatureHost, 'missingRecords' | 'tierFaults'>;
   readonly sickness: SicknessWatch;
   readonly outcomes: RequestOutcomes;
   readonly throttling: CpuThrottling;
@@ -88,6 +88,8 @@ export class HealthMonitor {
       sharedAddresses: [],
       damage: environment.damage.summaries({ mayName, isInSync: (partition) => this.#isInSync(partition) }),
       foreignStoreObject: core.metadata.image.storeState.foreignObject ?? '',
+      hasTier: core.metadata.image.tiers.active.size > 0,
+      tierFaults: this.#parts.features.tierFaults(),
       tierGaps: this.#parts.features
         .missingRecords()
         .slice(0, maxReportedGaps)

@@ -7,7 +7,7 @@
  * command fail.
  *
  * Stuck schedules and the problems of mirrors and backups are reported but do not make the cluster unhealthy, so that no client's
- * record, other cluster or object store can stop a rolling restart.
+ * record, and no outage of another cluster or an object store, can stop a rolling restart.
  */
 import { abridged } from '@jackdaw/base';
 import {
@@ -348,6 +348,7 @@ const findingLabels: Readonly<Record<FindingKind, string | null>> = {
   damaged_data: 'Damage',
   dropped_logs: 'Dropped logs',
   tier_gap: 'Gap in the tier',
+  tier_unreadable: 'Tier unreadable',
   store_ahead: 'Store is ahead',
   ignored_config: 'Ignored config',
   config_mismatch: 'Config mismatch',
