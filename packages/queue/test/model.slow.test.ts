@@ -32,7 +32,14 @@ const scenario = fc.record({
   /** A connected worker keeps the leaders' state in memory, so they free an id without loading all of them again. */
   startsWorkerFirst: fc.boolean(),
   partitioner: fc.constantFrom('murmur2', 'checksum', 'roundRobin'),
-  steps: fc.array(step, { minLength: 30, maxLength: 30 }),
+  // A job of each batch is removed and added again, which random steps would rarely do.
+  steps: fc
+    .array(step, { minLength: 30, maxLength: 30 })
+    .map((steps) =>
+      steps.flatMap((one) =>
+        (one.action === 'addBatch' ? ['addBatch', 'remove', 'add'] : [one.action]).map((action) => ({ ...one, action })),
+      ),
+    ),
 });
 
 interface ModelJob {
