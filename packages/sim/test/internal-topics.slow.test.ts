@@ -67,13 +67,18 @@ test('a controller-only voter is still left out while it is down', () =>
 test('internal topics wait for a voter that has yet to register as a broker', () =>
   simulate(
     (simulation) => {
-      untilServing(simulation, [1, 2]);
+      // A cluster forms only with all its voters, so the third one has to lose the registration that it has made.
+      untilServing(simulation, [1, 2, 3]);
+      simulation.cluster.node(3).kill('killed', 'processOnly');
+      simulation.run(10_000);
+      operate(simulation, 'unregister broker 3', (connection) => unregisterBroker(connection, 3));
+      simulation.run(1_000);
       assert.deepEqual(createCoordinatorTopics(simulation, 1), [undefined, undefined, undefined]);
       simulation.cluster.node(3).start();
       untilServing(simulation, [3]);
       assert.deepEqual(createCoordinatorTopics(simulation, 1), [3, 3, 3]);
     },
-    planOf([combined, combined, combined], [3]),
+    planOf([combined, combined, combined]),
   ));
 
 test('a removed voter does not count, although the config still lists it', () =>

@@ -122,7 +122,7 @@ test('retention moves a repeating record forward, and it keeps its value and due
   withTopics({ 'retention.ms': '1000' }, (cluster) => {
     cluster.produce([repeating('a', { 'deliver-every': '30d' }, 'old')]);
     const dueMs = dueMsOf(cluster, 'a');
-    cluster.skip(hourMs);
+    cluster.restartBrokers(hourMs);
     cluster.produce([repeating('a', { 'deliver-every': '30d' }, 'new')]);
     const offset = pending(cluster)[0]?.offset ?? NaN;
     cluster.sweep.until('the log start passes the record', () =>
