@@ -309,6 +309,8 @@ export class PartitionLog implements Flushable {
 
   /** The record with the largest timestamp. */
   maxTimestampOffset(maxDecompressedBytes = maxLookupInflateBytes): Promise<TimestampOffset | null> {
+    // The active segment keeps its records until the next roll, even if the log start has passed them all.
+    if (this.logStartOffset >= this.logEndOffset) return Promise.resolve(null);
     return this.#retryIfMoved((log) => findMaxTimestamp(log, maxDecompressedBytes));
   }
 

@@ -380,6 +380,8 @@ test('the largest timestamp is not taken from a segment that is waiting to be de
   for (const timestamp of [9000, 1000, 2000]) append(log, batchOf(['x'.repeat(700)], { timestamp }), 7);
   log.advanceLogStartOffset(1, 3);
   assert.deepEqual(await log.maxTimestampOffset(), { offset: 2, timestamp: 2000, leaderEpoch: 7 });
+  log.advanceLogStartOffset(3, 3);
+  assert.equal(await log.maxTimestampOffset(), null);
 });
 
 test('sealed segments are closed when too many are open', async () => {
