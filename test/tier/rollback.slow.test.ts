@@ -89,6 +89,13 @@ test('H1: a deletion that was rolled back removes nothing from the disk', async 
 test('a topic that was deleted after the copy returns with the records on its disks', async (context) => {
   const cluster = await TieredCluster.start(context);
   const rollBack = await copyAndContinue(cluster);
+  // After the purge, only the heartbeat shows that the store is ahead. The metadata of the copy may already have the next one.
+  const heartbeat = (): number => {
+    const path = cluster.objects('').find((one) => /heartbeats.[\w-]+$/.test(one));
+    return path === undefined ? 0 : Number(readFileSync(path, 'utf8'));
+  };
+  const atCopy = heartbeat();
+  await cluster.jackdaw.waitFor('two heartbeats', () => Promise.resolve(heartbeat() >= atCopy + 2));
   await deleteTopics(cluster.client, ['orders']);
   await cluster.jackdaw.waitFor('the purge', () => Promise.resolve(cluster.objects('manifest').length === 0));
   await restartAll(cluster.jackdaw, rollBack);
