@@ -79,6 +79,7 @@ export function registrationBody(brokerId: number): object {
     isMigratingZkBroker: false,
     logDirs: [uuidOf('D', brokerId)],
     previousBrokerEpoch: -1,
+    logDirPaths: [],
   };
 }
 
