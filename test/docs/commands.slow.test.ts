@@ -14,11 +14,12 @@ import { Reader } from './reader.ts';
 /** Pages that start their own cluster. Other pages that need one are given a cluster with an `orders` topic. */
 const fromNothing: readonly string[] = ['README.md', 'docs/start/getting-started.md', 'docs/reference/cli.md'];
 
-/** Pages that are tested without an authorizer, because it would make the console and the registry require a login. */
+/** Pages that are tested without an authorizer, with which the HTTP ports need a login and a new broker needs more config. */
 const withoutUsers: readonly string[] = [
   'docs/reference/http-api.md',
   'docs/build/schema-registry.md',
   'docs/build/http-gateway.md',
+  'docs/operate/scaling.md',
 ];
 
 /** Pages that a test of the same name follows, because their commands run on several machines or need other programs. */
