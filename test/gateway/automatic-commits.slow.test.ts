@@ -25,13 +25,17 @@ async function post(path: string, body: object): Promise<void> {
 
 type Mode = 'subscription' | 'assignments';
 
+function selectionOf(topic: string, mode: Mode): object {
+  return mode === 'subscription' ? { topics: [topic] } : { partitions: [{ topic, partition: 0 }] };
+}
+
 /** Creates a topic with four records, and a consumer in a group of the same name. Returns the consumer's path. */
 async function open(name: string, mode: Mode, options: object = { 'auto.offset.reset': 'earliest' }): Promise<string> {
   await cluster.createTopic(name, { partitions: 1 });
   await cluster.produce(name, ['0', '1', '2', '3']);
   const base = `/consumers/${name}/instances/a`;
   await post(`/consumers/${name}`, { name: 'a', format: 'json', ...options });
-  await post(`${base}/${mode}`, mode === 'subscription' ? { topics: [name] } : { partitions: [{ topic: name, partition: 0 }] });
+  await post(`${base}/${mode}`, selectionOf(name, mode));
   return base;
 }
 
@@ -58,6 +62,25 @@ describe('automatic commits', { concurrency: true }, () => {
       );
       await cluster.waitFor('the deletion', async () => (await http.request('GET', `${base}/subscription`)).status === 404);
       await cluster.waitFor('the last commit', async () => ((await committed(name)) ?? 0) > 0);
+      assert.equal(await committed(name), 2);
+    });
+
+    test(`with ${mode}, a client that restarts under the same name gets its last batch again`, async () => {
+      const name = `restarted-${mode}`;
+      const base = await open(name, mode);
+      const restart = async () => {
+        const request = { body: '{"name":"a"}', type: 'application/vnd.kafka.v2+json' };
+        assert.equal(await http.errorOf('POST', `/consumers/${name}`, request), '409 40902');
+      };
+      assert.deepEqual(await read(base), [0, 1]);
+      await restart();
+      await post(`${base}/${mode}`, selectionOf(name, mode));
+      assert.deepEqual(await read(base), [0, 1]);
+      await post(`${base}/offsets`, {});
+      await restart();
+      assert.deepEqual(await read(base), [2, 3], 'a committed batch is not repeated');
+      await restart();
+      await http.request('DELETE', base);
       assert.equal(await committed(name), 2);
     });
 

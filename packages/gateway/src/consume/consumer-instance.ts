@@ -176,6 +176,14 @@ export class ConsumerInstance {
     this.#unprocessed.clear();
   }
 
+  /** Rewinds to the records that the client has received but not processed, so that a read returns them again. */
+  repeatUnprocessed(): void {
+    for (const assigned of this.assignment) {
+      const offset = this.#unprocessed.get(partitionKey(assigned.topic, assigned.partition));
+      if (offset !== undefined) this.#moveTo(assigned, offset);
+    }
+  }
+
   /** Throws a RestError when the partition is not assigned. */
   seek({ topic, partition }: TopicPartition, offset: number): void {
     this.#moveTo({ topic, partition }, offset);

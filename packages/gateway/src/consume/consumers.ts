@@ -51,6 +51,10 @@ export class Consumers {
     if (denial !== null) throw denial;
     const key = keyOf(options);
     if (this.#entries.has(key)) {
+      const existing = this.#entries.get(key)?.instance;
+      // The owner has probably restarted after a crash. Its next request would otherwise commit the batch that it has lost.
+      if (existing?.options.source.autoCommit === true && principalKey(existing.options.user) === principalKey(options.user))
+        existing.inTurn(() => Promise.resolve(existing.repeatUnprocessed())).catch(() => undefined);
       const message = 'Consumer with specified consumer ID already exists in the specified consumer group.';
       throw new RestError(restCodes.consumerExists, message);
     }
