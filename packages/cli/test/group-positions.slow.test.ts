@@ -52,13 +52,18 @@ async function fallBehind(name: string): Promise<void> {
 }
 
 /** Consumes until the group has reached the end, commits, and returns the number of records. */
-async function consume(name: string, options: Partial<GroupConsumerOptions>): Promise<number> {
+async function consume(
+  name: string,
+  options: Partial<GroupConsumerOptions>,
+  beforeCommit?: () => Promise<void>,
+): Promise<number> {
   const consumer = new GroupConsumer(client, { groupId: name, topics: [name], autoCommit: false, maxWaitMs: 50, ...options });
   let count = 0;
   await cluster.waitFor('the end of the topic', async () => {
     count += (await consumer.poll(100)).length;
     return consumer.assignment.length > 0 && consumer.assignment.every((one) => consumer.position(name, one.partition) === 10);
   });
+  await beforeCommit?.();
   await cluster.produce(
     name,
     [0, 1, 2].map((partition) => ({ partition, value: 'new' })),
@@ -81,6 +86,18 @@ test('a group that skips records is reported with their number, and the printed 
   assert.equal((await run(replay)).code, 0);
   const lag = await describeGroupLag(client, 'skipper');
   assert.deepEqual([lag?.lag, lag?.skippedRecords, lag?.warnings], [23, 0, []]);
+});
+
+test('a skip is reported although every broker restarts between the jump and the commit', async () => {
+  await fallBehind('quiet');
+  await consume('quiet', { autoOffsetReset: 'latest' }, async () => {
+    for (const id of [1, 2, 3]) {
+      await cluster.broker(id).stop();
+      await cluster.broker(id).start();
+      for (const topic of ['quiet', '__consumer_offsets']) await cluster.waitForIsr(topic, 3);
+    }
+  });
+  assert.equal((await describeGroupLag(client, 'quiet'))?.skippedRecords, 24);
 });
 
 test('without auto.offset.reset, the client and the CLI continue at the oldest record, which is no skip', async () => {

@@ -5,8 +5,8 @@
  * it has read the remaining records or skipped them, and its fetches name no group. So the partition's leader reports each jump
  * with the client's id, and the coordinator attributes it to the group for which that client commits across it.
  */
-import { LruMap } from '@jackdaw/base';
-import type { OffsetJump } from '@jackdaw/protocol';
+import { expectDefined, LruMap } from '@jackdaw/base';
+import type { OffsetJump, OffsetJumpReport } from '@jackdaw/protocol';
 import type { RequestContext } from '../types.ts';
 import { isAdminTool } from './admin-tools.ts';
 import type { CommittedOffset, OffsetKey } from './offset-store.ts';
@@ -14,6 +14,7 @@ import type { CommittedOffset, OffsetKey } from './offset-store.ts';
 type Client = Pick<RequestContext, 'clientId' | 'clientHost' | 'connectedAtMs'>;
 
 interface ReportedJump extends OffsetJump {
+  readonly clientId: string;
   readonly clientHost: string;
   readonly reportedAtMs: number;
   /** The group that has committed across the jump. It may commit again, because its first commit or transaction can fail. */
@@ -38,8 +39,18 @@ export class OffsetJumps {
 
   add(jump: OffsetJump, { clientId, clientHost }: Client, wallMs: number): void {
     const key = keyOf(clientId, jump.topicId, jump.partition);
-    const reported = { ...jump, clientHost, reportedAtMs: wallMs, groupId: null };
+    const reported = { ...jump, clientId: clientId.slice(0, maxClientIdLength), clientHost, reportedAtMs: wallMs, groupId: null };
     this.#jumps.set(key, [...(this.#jumps.get(key) ?? []), reported].slice(-maxJumpsPerClientId));
+  }
+
+  /** Returns the jumps that no group has committed across on this broker, in one report for each client. */
+  pendingReports(): OffsetJumpReport[] {
+    const pending = [...this.#jumps].flatMap(([, jumps]) => jumps.filter(({ groupId }) => groupId === null));
+    const byClient = Map.groupBy(pending, ({ clientId, clientHost }) => `${clientHost} ${clientId}`);
+    return Array.from(byClient.values(), (jumps) => {
+      const { clientId, clientHost } = expectDefined(jumps[0], 'a client has at least one jump');
+      return { clientId, clientHost, jumps };
+    });
   }
 
   /** Returns the `skippedBelow` of a new commit, or 0 if the group has no skipped records. */

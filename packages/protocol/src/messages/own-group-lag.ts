@@ -198,7 +198,8 @@ export const reportOffsetJumpsRequest = message(
     }),
   },
 );
-export type OffsetJump = Body<typeof reportOffsetJumpsRequest>['jumps'][number];
+export type OffsetJumpReport = Body<typeof reportOffsetJumpsRequest>;
+export type OffsetJump = OffsetJumpReport['jumps'][number];
 
 export const reportOffsetJumpsResponse = message(
   { name: 'ReportOffsetJumpsResponse', key: reportOffsetJumpsKey, versions: [0, 0], flexibleFrom: 0 },

@@ -3,9 +3,9 @@
  * deleted, and reports that to all brokers, because a fetch does not name its group. `OffsetJumps` in `@jackdaw/coordinator` is
  * the other part.
  */
-import { LruMap } from '@jackdaw/base';
-import { supportsOffsetJumps } from '@jackdaw/metadata';
-import type { FetchRequest, OffsetJump } from '@jackdaw/protocol';
+import { LruMap, type NodeId } from '@jackdaw/base';
+import { supportsOffsetJumps, type MetadataDelta } from '@jackdaw/metadata';
+import type { FetchRequest, OffsetJump, OffsetJumpReport } from '@jackdaw/protocol';
 import type { FetchPartition } from '../../core/fetch/fetch-partitions.ts';
 import { peerApis } from '../../core/peers/peer-apis.ts';
 import { PeerError } from '../../core/peers/peer-client.ts';
@@ -74,16 +74,37 @@ export class JumpReporter {
       }
     }
     if (jumps.length === 0) return null;
-    const { image, peers } = this.#broker;
-    const options = { request: { clientId, clientHost, jumps }, timeoutMs: reportTimeoutMs };
-    const reports = [...image().brokers]
-      .filter(([, { fenced }]) => !fenced)
-      .map(([nodeId]) =>
-        peers.call(nodeId, peerApis.reportOffsetJumps, options).catch((error: unknown) => {
-          if (!(error instanceof PeerError)) throw error;
-        }),
-      );
-    return Promise.all(reports);
+    const unfenced = [...this.#broker.image().brokers].filter(([, { fenced }]) => !fenced);
+    return Promise.all(unfenced.map(([nodeId]) => this.#send(nodeId, { clientId, clientHost, jumps })));
+  }
+
+  /**
+   * Repeats the reports to a broker that has been unfenced, because it has missed or lost them, and a consumer of a quiet topic
+   * may not commit until long after its jump. Only the broker with the oldest registration does so.
+   */
+  onMetadata({ changedBrokers }: Pick<MetadataDelta, 'changedBrokers'>): void {
+    const { nodeId, image, onError } = this.#broker;
+    for (const { brokerId, before, after } of changedBrokers.values()) {
+      if (before?.fenced === false || after?.fenced !== false) continue;
+      const others = [...image().brokers].filter(([id, { fenced }]) => id !== brokerId && !fenced);
+      const [oldest] = others.toSorted(([, one], [, other]) => one.brokerEpoch - other.brokerEpoch);
+      if (oldest?.[0] === nodeId) this.#repeatReports(brokerId).catch(onError);
+    }
+  }
+
+  async #repeatReports(nodeId: NodeId): Promise<void> {
+    for (const report of this.#broker.groups.jumps.pendingReports()) if (!(await this.#send(nodeId, report))) return;
+  }
+
+  /** Resolves with false if the broker did not respond. */
+  async #send(nodeId: NodeId, request: OffsetJumpReport): Promise<boolean> {
+    try {
+      await this.#broker.peers.call(nodeId, peerApis.reportOffsetJumps, { request, timeoutMs: reportTimeoutMs });
+      return true;
+    } catch (error) {
+      if (!(error instanceof PeerError)) throw error;
+      return false;
+    }
   }
 
   /** Returns null if this broker has no replica. A fetch identifies a topic either by name or by id. */

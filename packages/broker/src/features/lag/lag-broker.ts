@@ -15,7 +15,7 @@ export interface LagBroker extends MeasuringBroker {
   readonly image: () => MetadataImage;
   readonly replicas: Pick<ReplicaManager, 'get' | 'partitions'>;
   readonly traffic: Pick<TrafficCounters, 'seenOf' | 'isCounted' | 'total'>;
-  readonly groups: Pick<GroupService, 'shards' | 'now' | 'takeMemoryShortage'>;
+  readonly groups: Pick<GroupService, 'shards' | 'jumps' | 'now' | 'takeMemoryShortage'>;
   readonly shareStates: Pick<ShareStateService, 'positions'>;
   readonly peers: Pick<PeerClient, 'call'>;
   /** Returns a share group's `share.auto.offset.reset`. */

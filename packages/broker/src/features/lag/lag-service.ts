@@ -4,6 +4,7 @@
  */
 import { FairSemaphore, noOwner, Slices, type Timer } from '@jackdaw/base';
 import type { GroupShard } from '@jackdaw/coordinator';
+import type { MetadataDelta } from '@jackdaw/metadata';
 import type { BrokerFeature } from '../host/broker-feature.ts';
 import type { FeatureMetrics } from '../../runtime/metrics/family.ts';
 import { withPermit } from '../../runtime/time/permits.ts';
@@ -141,6 +142,10 @@ export class LagService implements BrokerFeature {
 
   metrics(): FeatureMetrics {
     return { streamed: lagFamilies(this.#groups, this.broker.image()) };
+  }
+
+  onMetadata(delta: MetadataDelta): void {
+    this.jumps.onMetadata(delta);
   }
 
   close(): void {
