@@ -39,6 +39,27 @@ test('topics and queues that are created while a broker is down get three replic
   }
 });
 
+test('queues and schemas follow a stricter minimum ISR of the cluster, but are not created with a weaker one', async (context) => {
+  for (const [clusterWide, expected] of [
+    ['3', '3'],
+    ['1', '2'],
+  ] as const) {
+    const cluster = await startCluster({
+      brokers: 3,
+      config: { ...config, 'schema.registry.port': 0, 'min.insync.replicas': clusterWide },
+    });
+    context.after(() => cluster.stop());
+    const run = commandsOf(cluster);
+    const schemaFile = join(makeDirectory('schema'), 'count.avsc');
+    writeFileSync(schemaFile, '"int"');
+    await run(`schema register counts-value ${schemaFile}`);
+    await run('queue create mail');
+    assert.doesNotMatch(await run('queue create mail'), /min\.insync/);
+    for (const name of ['_schemas', 'mail', 'mail.schedule', 'dlq.mail', 'dlq.mail.redrive'])
+      assert.equal(await configOf(cluster, name, 'min.insync.replicas'), expected, name);
+  }
+});
+
 test('health names a topic with one replica without failing, and its command adds replicas', async (context) => {
   const topics = { single: { partitions: 2, replicationFactor: 1 }, pair: { replicationFactor: 2 } };
   const cluster = await startCluster({ brokers: 3, config, topics });

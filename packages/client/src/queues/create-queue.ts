@@ -3,14 +3,14 @@
  * is never altered, so running it again after a failure completes the queue.
  */
 import { errorMessageOf, expectDefined, formatAmount } from '@jackdaw/base';
-import { dedupWindowKey, ErrorCode, fullReplicationFactor, queueNames } from '@jackdaw/protocol';
+import { dedupWindowKey, ErrorCode, fullReplicationFactor, minIsrKey, queueNames } from '@jackdaw/protocol';
 import { alterConfigs, describeConfigs, type ConfigEntry, type ConfigResource } from '../admin/configs.ts';
 import { describeFeatures } from '../admin/features.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import { describeGroup } from '../admin/groups.ts';
 import type { Outcome } from '../admin/outcome.ts';
 import { describeShareGroup } from '../admin/share-groups.ts';
-import { createTopics, factorUnlessDefault } from '../admin/topics.ts';
+import { createTopics, factorUnlessDefault, previewTopicConfigs } from '../admin/topics.ts';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
 import { sleepUnlessAborted } from '../sleep.ts';
@@ -23,6 +23,7 @@ import {
   planQueue,
   replicationFactorKey,
   type Difference,
+  type PlanContext,
   type PlannedResource,
   type QueueOptions,
   type Setting,
@@ -142,16 +143,27 @@ async function defaultLayout(
   queue: string,
   options: QueueOptions,
   hasSafeDefaults: boolean,
-): Promise<{ defaultPartitions: number; defaultReplicationFactor: number }> {
+): Promise<Omit<PlanContext, 'isJackdaw'>> {
   const name = queueNames(queue).topic;
   const existing = (await findTopic(cluster, name))?.partitions;
-  if (existing !== undefined)
-    return { defaultPartitions: existing.length, defaultReplicationFactor: existing[0]?.replicas.length ?? 1 };
+  if (existing !== undefined) {
+    const minIsr = (await configsOf(cluster, { type: 'topic', name })).find((entry) => entry.name === minIsrKey);
+    return {
+      defaultPartitions: existing.length,
+      defaultReplicationFactor: existing[0]?.replicas.length ?? 1,
+      inheritedMinIsr: minIsr === undefined || minIsr.source === 'topic' ? null : Number(minIsr.value),
+    };
+  }
   const topic = { name, replicationFactor: options.replicationFactor ?? -1 };
   const [validated] = await createTopics(cluster, [topic], { validateOnly: true });
   const { partitions, replicationFactor } = expectDone({ type: 'topic', name }, validated);
   const minFactor = hasSafeDefaults ? 1 : Math.min(fullReplicationFactor, cluster.brokers.size);
-  return { defaultPartitions: partitions, defaultReplicationFactor: Math.max(replicationFactor, minFactor) };
+  const minIsr = (await previewTopicConfigs(cluster, topic))?.get(minIsrKey);
+  return {
+    defaultPartitions: partitions,
+    defaultReplicationFactor: Math.max(replicationFactor, minFactor),
+    inheritedMinIsr: minIsr === undefined ? null : Number(minIsr),
+  };
 }
 
 async function inspectTopic(cluster: Cluster, resource: PlannedResource): Promise<QueueResource> {
@@ -188,7 +200,10 @@ function missingResource(resource: PlannedResource, defaults: readonly ConfigEnt
   return { ...resource, exists: false, actual, differences: [], additions: [] };
 }
 
-async function configsOf(cluster: Cluster, { type, name }: PlannedResource): Promise<readonly ConfigEntry[]> {
+async function configsOf(
+  cluster: Cluster,
+  { type, name }: Pick<PlannedResource, 'type' | 'name'>,
+): Promise<readonly ConfigEntry[]> {
   const [described] = await describeConfigs(cluster, [{ type, name }]);
   return expectDone({ type, name }, described).entries;
 }

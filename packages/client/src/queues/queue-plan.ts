@@ -6,6 +6,8 @@ import {
   deadLetterTopicKey,
   dedupUntilFinishedKey,
   dedupWindowKey,
+  fullReplicationFactor,
+  minIsrKey,
   queueNames,
   queueRevisionKey,
   redriveLogOf,
@@ -57,6 +59,8 @@ export interface PlanContext {
   readonly isJackdaw: boolean;
   readonly defaultPartitions: number;
   readonly defaultReplicationFactor: number;
+  /** The `min.insync.replicas` that a topic inherits from the brokers, or null if it is unknown. */
+  readonly inheritedMinIsr: number | null;
 }
 
 export const partitionsKey = 'partitions';
@@ -105,9 +109,12 @@ export function checkNewQueueName(name: string): void {
 export function planQueue(name: string, options: QueueOptions, context: PlanContext): PlannedResource[] {
   const { topic, scheduleTopic, deadLetterTopic, groupId } = queueNames(name);
   const replicationFactor = options.replicationFactor ?? context.defaultReplicationFactor;
+  const majority = Math.floor(replicationFactor / 2) + 1;
+  // A topic config would hide the operator's value, so set one only to raise the minimum.
+  const needsMinIsr = replicationFactor >= fullReplicationFactor && (context.inheritedMinIsr ?? 1) < majority;
   const replication = [
     chosen(replicationFactorKey, options.replicationFactor, replicationFactor),
-    ...(replicationFactor < 3 ? [] : [preferred('min.insync.replicas', Math.floor(replicationFactor / 2) + 1)]),
+    ...(needsMinIsr ? [preferred(minIsrKey, majority)] : []),
   ];
   const partitions = chosen(partitionsKey, options.partitions, context.defaultPartitions);
   const retention = chosen('retention.ms', options.retentionMs, defaultRetentionMs);

@@ -82,18 +82,16 @@ export class SchemaTopic {
 
   /** Creates the topic with up to three replicas. Resolves with the reason if that fails. */
   create(): Promise<string | null> {
-    const { expectedBrokers, createTopic } = this.#options;
+    const { expectedBrokers, createTopic, topicConfigs } = this.#options;
     const replicationFactor = Math.min(fullReplicationFactor, expectedBrokers());
+    // A topic config would hide the operator's value, so set one only to raise the minimum.
+    const needsMinIsr = replicationFactor === fullReplicationFactor && topicConfigs.of(schemasTopic).minInsyncReplicas === 1;
     return createTopic({
       name: schemasTopic,
       numPartitions: 1,
       replicationFactor,
       assignments: [],
-      configs: [
-        { name: 'cleanup.policy', value: 'compact' },
-        // A smaller topic keeps the default, which rises when the topic grows.
-        ...(replicationFactor === fullReplicationFactor ? [{ name: minIsrKey, value: '2' }] : []),
-      ],
+      configs: [{ name: 'cleanup.policy', value: 'compact' }, ...(needsMinIsr ? [{ name: minIsrKey, value: '2' }] : [])],
     });
   }
 
