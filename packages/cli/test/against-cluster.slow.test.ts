@@ -115,8 +115,8 @@ test('produce keeps a byte-order mark in plain lines and warns about it, but dro
   const topic = await makeTopic('marked', 1);
   const { stderr } = await run(['produce', topic], '\ufeffa\n \n');
   assert.match(stderr, /^warning: line 1 starts with a byte-order mark.*\nwarning: line 2 has only whitespace/);
-  assert.doesNotMatch((await run(['produce', topic, '-f', '%v'], '\ufeffb\n')).stderr, /warning/);
-  assert.equal((await run(['consume', topic, '--from-beginning', '--exit'])).stdout, '\ufeffa\n \nb\n');
+  assert.doesNotMatch((await run(['produce', topic, '-f', '%v'], '\ufeffb\n\ufeffc\n')).stderr, /warning/);
+  assert.equal((await run(['consume', topic, '--from-beginning', '--exit'])).stdout, '\ufeffa\n \nb\nc\n');
 });
 
 test('missing topics, partitions and offsets are reported without waiting', { skip }, async () => {

@@ -196,8 +196,10 @@ async function* records(context: Context, source: Source): AsyncGenerator<InputR
   );
   const warnings = new Set(source.format === 'json' || (source.file === undefined && context.stdin.isTTY) ? [] : lineWarnings);
   let number = 0;
-  for await (const line of eachLine(input, context.signal, hasParts ? withoutByteOrderMark : undefined)) {
+  for await (const bytes of eachLine(input, context.signal, hasParts ? withoutByteOrderMark : undefined)) {
     number++;
+    // Concatenated files have a byte-order mark on a later line too, where it would become part of a key.
+    const line = hasParts && getBOMEncoding(bytes) === 'utf-8' ? bytes.subarray(3) : bytes;
     // Skip empty lines, which often end a file, when lines must be parsed for a key, headers or JSON.
     if (source.format === 'json' ? skipJsonSpace(line, 0) === line.length : line.length === 0 && hasParts) continue;
     for (const warning of warnings)
