@@ -1,7 +1,7 @@
 /**
  * `jackdaw user delete`: deletes users' SCRAM credentials. Their ACLs are kept and reported.
  */
-import { deleteUser, listAcls, type Cluster } from '@jackdaw/client';
+import { deleteUser, describePrincipal, listAcls, type Cluster, type User } from '@jackdaw/client';
 import { allAcls } from '../../access/authorizer-settings.ts';
 import { principalArg } from '../../access/first-steps.ts';
 import { expectUser } from '../../access/user-options.ts';
@@ -20,8 +20,12 @@ export const command = defineCommand({
     const users = await Promise.all(names.map((name) => expectUser(cluster, name)));
     const warning = `the credentials of ${names.join(', ')} at ${describeTarget(context, cluster)} will be permanently deleted`;
     await confirm(context, { warning, answer: 'yes' });
+    // Deleting the caller closes its connections, so that comes last. Apache Kafka keeps them open, and names no caller.
+    const caller = users.length === 1 ? null : await describePrincipal(cluster).catch(() => null);
+    const isCaller = ({ name }: User): boolean => `User:${name}` === caller?.principal;
     const outcomes = [];
-    for (const user of users) outcomes.push(await deleteUser(cluster, user));
+    for (const user of [...users.filter((one) => !isCaller(one)), ...users.filter(isCaller)])
+      outcomes.push(await deleteUser(cluster, user));
     const code = await printOutcomes(context.out, outcomes, {
       done: 'deleted',
       kafkaDone: (name) => `Completed updating config for user ${name}.`,
