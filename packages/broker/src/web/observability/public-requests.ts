@@ -10,7 +10,7 @@ import { isLoopbackHost } from '../../runtime/config/endpoints.ts';
 
 export type RequestFilter = (request: Pick<IncomingMessage, 'headers'>) => boolean;
 
-const proxyHeaders = ['forwarded', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip'];
+const proxyHeaders = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip'];
 
 export function publicRequests({ view, listeners, admin }: Pick<BrokerConfig, 'view' | 'listeners' | 'admin'>): RequestFilter {
   const text = view.string('jackdaw.console.url');

@@ -44,7 +44,8 @@ test('a remote caller needs the metrics login to see names, unless Kafka clients
 test('a local caller sees names, but one behind a local proxy or sidecar does not', () => {
   assert.equal(seesNames(['SASL_SSL'], ['::ffff:127.0.0.1', '::ffff:127.0.0.1']), true);
   assert.equal(seesNames(['SASL_SSL'], ['::1', '::1']), true);
-  assert.equal(seesNames(['SASL_SSL'], ['127.0.0.1', '127.0.0.1'], { 'x-forwarded-for': '192.0.2.1' }), false);
+  for (const headers of [{ 'x-forwarded-for': '192.0.2.1' }, { via: '1.1 proxy' }, { 'x-forwarded-proto': 'https' }])
+    assert.equal(seesNames(['SASL_SSL'], ['127.0.0.1', '127.0.0.1'], headers), false);
   assert.equal(seesNames(['SASL_SSL'], ['127.0.0.6', '192.0.2.2']), false);
 });
 
