@@ -88,6 +88,25 @@ test('a principal that looks like a list is rejected, but a name that contains c
   ]);
 });
 
+test('a user who deletes several users, including itself, deletes all of them', async (context) => {
+  const secured = await startCluster({ secure: true, config: { 'super.users': 'User:admin;User:root' } });
+  context.after(() => secured.stop());
+  const { ca, username, password } = secured.login ?? assert.fail();
+  assert.equal(username, 'admin');
+  const caFile = join(directory, 'ca.pem');
+  writeFileSync(caFile, ca);
+  const runAs = (user: string, command: string) => {
+    const login = ['security.protocol=SASL_SSL', `ssl.ca.location=${caFile}`, 'sasl.mechanism=SCRAM-SHA-512'];
+    login.push(`sasl.username=${user}`, `sasl.password=${password}`);
+    const args = [...command.split(' '), '-b', secured.bootstrapServers, ...login.flatMap((one) => ['-X', one])];
+    return jackdaw(args, { input: password });
+  };
+  for (const name of ['root', 'al']) await runAs('admin', `user create ${name} --password-file -`);
+  const { code, stderr } = await runAs('admin', 'user delete admin al -y');
+  assert.equal(code, 0, stderr);
+  assert.equal((await runAs('root', 'user list -o name')).stdout, 'root\n');
+});
+
 test('without an authorizer, a DENY is stored only with --for-later, and an ALLOW always', async (context) => {
   const open = await startCluster({ brokers: 1 });
   context.after(() => open.stop());
@@ -115,6 +134,9 @@ test('invalid ACL, user and quota arguments are rejected with a hint', async () 
     ['acl deny rita read --topic * --resource-pattern-type prefixed', 2, /the literal name \* for all resources/],
     ['acl deny rita read --group *-eu', 2, /not a wildcard/],
     ['acl deny rita read --topic a,b', 2, /an ACL for each topic/],
+    ['acl deny rita read --topic orders|payments', 2, /no topic can match.*'orders\|payments' contains/],
+    ['acl deny rita read --topic "pay*', 2, /no topic can match/],
+    ['acl deny User:User:rita read --topic t', 2, /hint: write User:rita/],
     ['acl deny rita read --group a,b', 2, /an ACL for each group/],
     ['acl deny rita read --topic t --host 0.0.0.0', 2, /no client has the address 0\.0\.0\.0\nhint: use the host \*/],
     ['acl deny rita read --topic t --host ::', 2, /no client has the address ::/],

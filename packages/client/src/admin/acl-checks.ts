@@ -3,7 +3,7 @@
  * Kafka accepts, because tools and mirrors rely on that.
  */
 import { isIP } from 'node:net';
-import { superUsersOf } from '@jackdaw/metadata';
+import { invalidTopicName, superUsersOf } from '@jackdaw/metadata';
 import { AclOperation, AclResource, operationsOfResource } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import type { Acl } from './acls.ts';
@@ -19,7 +19,9 @@ export interface AclProblem {
 
 /** Returns why the ACL is almost certainly a mistake, in any cluster, or null. */
 export function checkAcl(acl: Acl): AclProblem | null {
-  return checkPrincipal(acl.principal) ?? checkResourceName(acl) ?? checkHost(acl.host) ?? checkOperation(acl);
+  return (
+    checkPrincipal(acl.principal) ?? checkResourceName(acl) ?? checkTopicName(acl) ?? checkHost(acl.host) ?? checkOperation(acl)
+  );
 }
 
 /** Returns why one of the ACLs would have no effect with the cluster's current users and configs. Null if none is known. */
@@ -76,6 +78,7 @@ function checkPrincipal(principal: string): AclProblem | null {
   }
   if (name === '') return { problem, remedy: 'add a name, or write User:* for all users' };
   if (name !== name.trim()) return { problem, remedy: 'remove the spaces around the name' };
+  if (name.startsWith(`${type}:`)) return { problem, remedy: `write ${name}` };
   if (!name.endsWith('*') || principal === 'User:*') return null;
   return { problem, remedy: 'principals have no wildcards: name each one, or write User:* for all users' };
 }
@@ -95,6 +98,13 @@ function checkResourceName({ resourceType, resourceName: name, patternType }: Ac
     problem: `the * in ${subject} is not a wildcard`,
     remedy: prefix === '' ? 'use a prefix, or the literal name * for all resources' : `use the prefix ${JSON.stringify(prefix)}`,
   };
+}
+
+function checkTopicName({ resourceType, resourceName: name, patternType }: Acl): AclProblem | null {
+  // The prefix `.` is no valid name, but it matches valid ones.
+  const isDots = patternType === 'PREFIXED' && /^\.\.?$/.test(name);
+  const reason = resourceType !== 'TOPIC' || name === '*' || isDots ? null : invalidTopicName(name);
+  return reason === null ? null : { problem: `no topic can match. ${reason}`, remedy: 'create an ACL for each topic or prefix' };
 }
 
 function checkHost(host: string): AclProblem | null {
