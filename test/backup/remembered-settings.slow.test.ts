@@ -187,6 +187,17 @@ for (const { name } of rememberedKeys) {
   });
 }
 
+test('an authorizer does not replace logins, because its rules for all users include anonymous clients', async (t) => {
+  const nodes = await OperatedNodes.create(t);
+  await restart(nodes, voterIds, [...logins, ...authorizer]);
+  await expectMismatches(nodes, []);
+  assert.equal((await checkUpgrade(configure(nodes, authorizer).configOf(3))).kind, 'dropsSettings');
+  await restart(nodes, [3], authorizer);
+  await nodes.whenRejected('3 DroppedSettingsError');
+  await restart(nodes, [3], [...authorizer, 'jackdaw.anonymous.clients.allowed=true']);
+  await nodes.whenReady(3);
+});
+
 test('a synonym that a removed line used to override does not shorten retention, also after a restore', async (t) => {
   const nodes = await OperatedNodes.create(t);
   const leftover = 'log.retention.minutes=1';

@@ -218,7 +218,7 @@ if ! connect || ! check_level || ! describe; then
 fi
 {{- $config := include "jackdaw.flatten" .Values.config | fromJson }}
 {{- $properties := include "jackdaw.properties" . }}
-{{- $dropsLogins := not (or (include "jackdaw.isSecured" .) (regexMatch `(?mi)^jackdaw\.anonymous\.clients\.allowed=true$` $properties)) }}
+{{- $dropsLogins := not (or (include "jackdaw.requiresLogin" .) (regexMatch `(?mi)^jackdaw\.anonymous\.clients\.allowed=true$` $properties)) }}
 {{- $mayDropAcls := not (or (hasKey $config "authorizer.class.name") (hasPrefix "SASL_" (include "jackdaw.clientProtocol" .))) }}
 {{- if or $dropsLogins $mayDropAcls }}
 

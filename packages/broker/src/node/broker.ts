@@ -7,7 +7,7 @@
  */
 import { setRepeating, Slices } from '@jackdaw/base';
 import { installNodeRsCrc32c, missingDependencies } from '@jackdaw/codecs';
-import { anonymousClientsKey, loginsSetting, requiredSettingsOf, someNames } from '@jackdaw/metadata';
+import { anonymousClientsKey, authorizerKey, loginsSetting, requiredSettingsOf, someNames } from '@jackdaw/metadata';
 import { apis, encodeBody, ErrorCode } from '@jackdaw/protocol';
 import { maxHandoverMs } from '@jackdaw/replication';
 import type { BrokerConfig } from '../runtime/config/broker-config.ts';
@@ -411,11 +411,13 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
   };
 }
 
-/** A broker whose config has lost the logins runs until a controller refuses it, and must show no names meanwhile. */
+/** A broker whose config has lost the logins or ACLs runs until a controller refuses it, and must show no names meanwhile. */
 function clusterRequiresLogin({ core, environment: { config } }: NodeParts): boolean {
   const { image } = core.metadata;
   if (!config.roles.broker) return [...image.brokers.values()].some(requiresClientLogin);
-  return requiredSettingsOf(image).includes(loginsSetting) && !config.view.boolean(anonymousClientsKey);
+  const required = requiredSettingsOf(image);
+  if (required.includes(authorizerKey) && !config.view.isSet(authorizerKey)) return true;
+  return required.includes(loginsSetting) && !config.view.boolean(anonymousClientsKey);
 }
 
 function needForClients({ core, services, environment }: NodeParts): NeedForClients {

@@ -32,7 +32,7 @@ export interface RememberedKey {
 /** The values of a setting with the rule `required`. */
 export const requirementStates = { required: 'required', off: 'off' } as const;
 
-/** Not a config: whether clients must log in follows from the listeners and the authorizer. */
+/** Not a config: whether clients must log in follows from the listeners. */
 export const loginsSetting = 'logins';
 export const authorizerKey = 'authorizer.class.name';
 /** Turns off `loginsSetting`. */

@@ -20,7 +20,7 @@ import {
 } from '@jackdaw/metadata';
 import { authorizerSettingsOf } from '../../runtime/config/access-config.ts';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
-import { requiresLogin } from '../security/client-login.ts';
+import { rejectsAnonymousClients } from '../security/client-login.ts';
 
 /** Setting one of these to its documented default is not the same as leaving it out. */
 const keysWithAutomaticDefault: ReadonlySet<string> = new Set<BrokerKey>([
@@ -77,7 +77,7 @@ export function fileSettingsOf({ view, listeners }: Pick<BrokerConfig, 'view' | 
   const file = view.ownStaticConfig;
   const own = new ConfigView(file, view.references);
   const requirements = new Map([
-    [loginsSetting, requirementState(requiresLogin({ view: own, listeners }), own.boolean(anonymousClientsKey))],
+    [loginsSetting, requirementState(rejectsAnonymousClients({ view: own, listeners }), own.boolean(anonymousClientsKey))],
     [authorizerKey, requirementState(authorizerSettingsOf(own) !== null, own.isSet(authorizerKey))],
   ]);
   const remembered = rememberedKeys.flatMap((key) => {
