@@ -132,6 +132,21 @@ test('a search by time finds the newest point up to it, and skips missing and co
   assert.equal((await folder.newestPoint())?.sequence, 91);
 });
 
+test('a search by time is not misled by points from a clock that was ahead', async () => {
+  for (let first = 1; first < 20; first++) {
+    const { folder, store } = newFolder();
+    const isAhead = (sequence: number) => sequence >= first && sequence < first + 5;
+    const sequences = Array.from({ length: 30 }, (_, i) => i);
+    for (const sequence of sequences)
+      await store.put(
+        folder.pointKey(sequence),
+        await pointOf(sequence, [], (sequence + (isAhead(sequence) ? 7_200 : 0)) * 1_000),
+      );
+    for (const sequence of sequences.filter((one) => !isAhead(one)))
+      assert.equal((await folder.pointAt(sequence * 1_000))?.sequence, sequence, `wrong from point ${first}`);
+  }
+});
+
 test('H10: garbage collection keeps the point at the start of the window, its bundles, and all later bundles', async () => {
   const { folder, store } = newFolder();
   const bundleOf = (sequence: number, id: number): Bundle => ({ sequence, id, sizeBytes: 1 });

@@ -96,11 +96,18 @@ export class BackupFolder {
   }
 
   /** Finds the newest point up to a time. Points whose header is corrupt are skipped. */
-  pointAt(timeMs: number, onDamaged: (error: BackupError) => void = () => undefined): Promise<PointHeader | null> {
-    return findLast(async (sequence) => {
+  async pointAt(timeMs: number, onDamaged: (error: BackupError) => void = () => undefined): Promise<PointHeader | null> {
+    let found = await findLast(async (sequence) => {
       const header = await this.firstPointFrom(sequence, onDamaged);
       return header !== null && header.timeMs <= timeMs ? header : null;
     });
+    let next = found && (await this.firstPointFrom(found.sequence + 1));
+    if (found === null || next === null) return found;
+    // The next points may be from a clock that was ahead, and hide later ones. Its lead cannot exceed the step to the first one.
+    const limitMs = timeMs + next.timeMs - found.timeMs;
+    for (; next !== null && next.timeMs <= limitMs; next = await this.firstPointFrom(next.sequence + 1))
+      if (next.timeMs <= timeMs && next.timeMs >= found.timeMs) found = next;
+    return found;
   }
 
   async firstPointFrom(from: number, onDamaged: (error: BackupError) => void = () => undefined): Promise<PointHeader | null> {
