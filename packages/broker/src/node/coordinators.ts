@@ -127,7 +127,7 @@ export class Coordinators implements Coordinator {
   ): Omit<CoordinatorRuntimeOptions<CoordinatorShard>, 'topicName' | 'createShard'> {
     const { config, platform, codecs, log, logManager } = this.#options;
     return {
-      clock: platform.clock,
+      clock: { monotonicMs: () => platform.clock.monotonicMs(), wallMs: () => logManager.stampWallMs() },
       // At time 0 no offset or transactional id has expired, and a loaded transaction gets its whole timeout.
       trustedWallMs: () => (logManager.mayDeleteByAge ? logManager.trustedWallMs() : 0),
       scheduler: platform.scheduler,

@@ -217,6 +217,7 @@ function createBackup(dependencies: FeatureDependencies): BackupService {
       image,
       whenApplied,
       ...retentionTimeOf(logManager),
+      stampNowMs: () => logManager.stampWallMs(),
       replicas,
       topicConfigs,
       transactions: coordinators.transactions,

@@ -274,6 +274,12 @@ export class LogManager {
     return this.retentionClock.trust(nowMs, this.#options.clock.monotonicMs());
   }
 
+  /** Returns the wall-clock time, corrected for a lag behind the other nodes. Use it for times from which an age counts (B19). */
+  stampWallMs(): number {
+    const { clock } = this.#options;
+    return this.retentionClock.stamp(clock.wallMs(), clock.monotonicMs());
+  }
+
   /** Applies retention to every log, yielding to the event loop between logs, and then removes expired deleted files. */
   async runRetention(
     nowMs: number,

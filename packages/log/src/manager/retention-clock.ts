@@ -6,7 +6,7 @@
  * makes records live longer.
  *
  * A clock that was already wrong at startup shows only in a comparison with the other nodes. If it is ahead of their median, the
- * median is used for as long as that lasts.
+ * median is used for as long as that lasts. If it is behind, the median replaces it in the stored times from which ages count.
  */
 
 /** The wall clock may gain this much on the monotonic clock, or on the nodes' median, and still be trusted. */
@@ -42,6 +42,12 @@ export class RetentionClock {
   onComparison(medianOffsetMs: number | null): void {
     this.#medianOffsetMs = medianOffsetMs;
     this.#isComparisonPending = false;
+  }
+
+  /** Returns the time to store as the start of an age. A time that is too early would expire once the clock is corrected. */
+  stamp(wallMs: number, monotonicMs: number): number {
+    const medianMs = monotonicMs + (this.#medianOffsetMs ?? -Infinity);
+    return wallMs <= medianMs - toleranceMs ? Math.floor(medianMs) : wallMs;
   }
 
   /** Returns the wall-clock time against which to compare record timestamps. */

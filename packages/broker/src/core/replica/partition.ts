@@ -54,6 +54,8 @@ export interface PartitionListener {
 /** The partition's owner, which is notified of corruption and storage failures. */
 export interface PartitionHost {
   readonly clock: Clock;
+  /** The time at which a batch counts as having arrived. By default, that is the wall-clock time. */
+  arrivalTimeMs?(): number;
   /** By default, consumers see every committed record. */
   newVisibility?(partition: Partition): Visibility;
   /** Called after each append as the leader. */
@@ -218,8 +220,8 @@ export class Partition {
     if (log === null || this.leader !== leader) {
       return { kind: 'error', error: ErrorCode.NOT_LEADER_OR_FOLLOWER, message: `the leader epoch of ${this.name} has changed` };
     }
-    const { clock } = this.#host;
-    const result = log.appendAsLeader(batches, { leaderEpoch: leader.leaderEpoch, nowMs: clock.wallMs(), ...options });
+    const nowMs = this.#host.arrivalTimeMs?.() ?? this.#host.clock.wallMs();
+    const result = log.appendAsLeader(batches, { leaderEpoch: leader.leaderEpoch, nowMs, ...options });
     if (result.kind === 'appended') this.#onAppended(leader, batches.length);
     return result;
   }

@@ -102,6 +102,10 @@ export class ReplicaManager implements PartitionHost {
     return this.#options.clock;
   }
 
+  arrivalTimeMs(): number {
+    return this.#options.logManager.stampWallMs();
+  }
+
   /** Whether a replica that may be in an ELR started without its log. */
   get hasRecreatedLogs(): boolean {
     return !this.#recreated.isEmpty;

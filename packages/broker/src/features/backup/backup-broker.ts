@@ -22,6 +22,8 @@ export interface BackupBroker extends EventLoop {
   readonly whenApplied: (index: RaftIndex) => Promise<void>;
   /** The wall clock, without the errors that would make restore points expire (B19). */
   readonly retentionNowMs: () => number;
+  /** The time of a new restore point: the wall clock, unless it is behind the other nodes'. */
+  readonly stampNowMs: () => number;
   /** False until this broker's clock has been compared with the other nodes'. */
   readonly mayDeleteByAge: () => boolean;
   readonly replicas: Pick<ReplicaManager, 'partitions' | 'ofTopic' | 'getById'>;

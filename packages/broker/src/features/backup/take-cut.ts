@@ -52,7 +52,7 @@ export async function withCut<T>(
   try {
     // Check that every broker responds before any of them starts to hold back commits.
     const prepared = await runStep(cutSteps.prepare);
-    const timeMs = Math.floor(broker.clock.wallMs());
+    const timeMs = Math.floor(broker.stampNowMs());
     const reports: CutBackupResponse[] = [];
     for (const step of [hold, groups, shareState, schedules, records, schemas, release]) pushAll(reports, await runStep(step));
     await peers.confirmMetadata(pointSequence);
