@@ -19,7 +19,13 @@ export class RecentCancellations {
     this.#firstKnownOffset = Math.max(this.#firstKnownOffset, (oldest + 1) * offsetsPerBlock);
   }
 
-  /** Returns null if the offset is too old. */
+  /** Makes the results of all cancellations so far unknown. `endOffset` is higher than their offsets. */
+  forgetAll(endOffset: Offset): void {
+    this.#blocks.clear();
+    this.#firstKnownOffset = endOffset;
+  }
+
+  /** Returns null if the offset has been forgotten. */
   has(offset: Offset): boolean | null {
     const bits = this.#blocks.get(Math.floor(offset / offsetsPerBlock)) ?? 0;
     if ((bits & (1 << (offset % offsetsPerBlock))) !== 0) return true;

@@ -417,7 +417,7 @@ export class SchedulePartition {
     this.#written.onNote(note, offset);
     switch (note?.kind) {
       case 'round':
-        this.#onRound(note);
+        this.#onRound(note, offset);
         break;
       case 'settled':
         this.#onSettled(note);
@@ -470,8 +470,11 @@ export class SchedulePartition {
 
   /** Whether a delivery round has picked the record, so that it is too late to cancel it. */
   #isLeaving(offset: Offset): boolean {
-    for (const { inFlight, taken } of this.#sending)
+    for (const { inFlight, taken, retryGroups, isBusy, round } of this.#sending) {
       if (inFlight.has(offset) || taken.some((one) => one.offset === offset)) return true;
+      // A retry group stays in place until the note of its round is replayed.
+      if (isBusy && round === null && retryGroups[0]?.includes(offset) === true) return true;
+    }
     return false;
   }
 
@@ -496,10 +499,13 @@ export class SchedulePartition {
     this.#maybeSweep(entry.occurrences.length);
   }
 
-  #onRound(note: RoundNote): void {
+  #onRound(note: RoundNote, noteOffset: Offset): void {
     const route = this.#routeOf(note.route);
     const offsets = note.shipments.flatMap((shipment) => shipment.offsets);
     route.inFlight = this.#remove(route, offsets);
+    // A cancellation can be appended after the leader has picked a record, but before the round's note. That leader knows that it
+    // came too late. A later leader has counted it as effective, and learns only now that some cancellation was not.
+    if (!route.isBusy && route.inFlight.size < offsets.length) this.cancellations.forgetAll(noteOffset);
     route.round = note;
     this.#free(route);
   }

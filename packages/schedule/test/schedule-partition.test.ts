@@ -161,6 +161,45 @@ function runRound(log: Log, leader: Leader, nowMs: number, isRejected: boolean, 
   leader.catchUp();
 }
 
+for (const isRetry of [false, true]) {
+  test(`no leader reports that a cancellation had an effect if ${isRetry ? 'a retry' : 'a round'} had picked its record`, () => {
+    const log = new Log();
+    const first = log.schedule([plan(1, { id: 'late' }), plan(1_000, { id: 'timely' })]);
+    const leader = new Leader(log);
+    let work = leader.next(10);
+    assert.ok(work?.kind === 'begin');
+    if (isRetry) {
+      log.note(roundOf(work, 10, 0));
+      const refusals = [{ offsets: work.offsets, reason: 'a duplicate', isFinal: false }];
+      log.note({ kind: 'settled', route: work.route.name, atMs: 10, refusals });
+      work = leader.next(10);
+      assert.ok(work?.kind === 'begin');
+    }
+    const late = log.schedule([plan(-1, { id: 'late' })]);
+    // Had the leader failed here, the record would not have been delivered.
+    assert.equal(new Leader(log).state.cancellations.has(late), true);
+    log.note(roundOf(work, 10, 0));
+    const timely = log.schedule([plan(-1, { id: 'timely' })]);
+    leader.catchUp();
+    const successor = new Leader(log);
+    const resent = successor.next(10);
+    assert.deepEqual(resent?.kind === 'send' && resent.round.shipments[0]?.offsets, [first]);
+    assert.deepEqual([leader.state.cancellations.has(late), leader.state.cancellations.has(timely)], [false, true]);
+    assert.deepEqual([successor.state.cancellations.has(late), successor.state.cancellations.has(timely)], [null, true]);
+    // A drop is decided before its note is appended, and is rejected for a record that a round has picked.
+    for (const { state } of [leader, successor])
+      assert.deepEqual([state.find(new Set([first])).get(first), state.wasDropped(first)], ['leaving', false]);
+  });
+}
+
+test('a new leader knows the result of a cancellation that has preceded an ordinary round', () => {
+  const log = new Log();
+  log.schedule([plan(1, { id: 'cancelled' }), plan(1, { id: 'delivered' })]);
+  const cancellation = log.schedule([plan(-1, { id: 'cancelled' })]);
+  runRound(log, new Leader(log), 10, false);
+  assert.equal(new Leader(log).state.cancellations.has(cancellation), true);
+});
+
 test('without a dead-letter topic, a rejected record is retried with a growing backoff, or at once on request', () => {
   const log = new Log();
   const offset = log.schedule([plan(0)]);
