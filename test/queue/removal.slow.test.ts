@@ -9,10 +9,12 @@ import {
   KafkaError,
   listScheduledRecords,
   partitionForKey,
+  Producer,
+  ScheduleRouter,
   setPassword,
   withSender,
 } from '@jackdaw/client';
-import { ErrorCode } from '@jackdaw/protocol';
+import { broadcastHeader, ErrorCode } from '@jackdaw/protocol';
 import { Queue, Worker, type CreateOptions } from '@jackdaw/queue';
 import { startCluster } from '@jackdaw/testing';
 import { ApiClient } from '../console-api/api-client.ts';
@@ -45,6 +47,13 @@ async function setUp(t: TestContext, name: string, options: CreateOptions = {}) 
       return ran.toSorted();
     },
   };
+}
+
+/** Returns the PARTITION:OFFSET of the delayed job with this id. */
+async function positionOf(queue: string, id: string): Promise<string> {
+  const records = await listScheduledRecords(client, { topic: `${queue}.schedule`, limit: 100 });
+  const record = records.find(({ deliverId }) => deliverId === id);
+  return `${record?.partition}:${record?.offset}`;
 }
 
 /** Lets `intercept` send the client's next AlterScheduledRecords request. */
@@ -91,6 +100,70 @@ test('the CLI and the console also remove the waiting duplicate of a delayed job
   assert.equal((await runJackdaw(cluster, 'queue remove doubled cli -y')).code, 0);
   await ApiClient.of(cluster).send('POST', '/queues/doubled/jobs', { action: 'remove', id: 'console' });
   assert.deepEqual(await drain(), ['kept']);
+});
+
+for (const ending of ['remove', 'removeDue', 'purge', 'drop'] as const) {
+  test(`${ending} of a job that has replaced those of all keys frees its id for each of them`, async (t) => {
+    const name = `all-keys-${ending}`;
+    const { queue, drain } = await setUp(t, name, { partitions: 3, ordered: true });
+    const keys = ['a', 'b', 'c', 'd'];
+    for (const key of keys) await queue.add('old', { jobId: 'x', key, delay: '1h' });
+    await queue.replace('x', 'replacement', { delay: ending === 'removeDue' ? 1 : '1h' });
+    if (ending === 'removeDue') await cluster.waitFor('the due job', async () => (await queue.getJob('x'))?.state === 'waiting');
+    if (ending === 'purge') await queue.purge();
+    else if (ending === 'drop')
+      assert.equal((await runJackdaw(cluster, `schedule drop ${name}.schedule ${await positionOf(name, 'x')} -y`)).code, 0);
+    else assert.equal(await queue.remove('x'), true);
+    for (const key of keys) assert.equal(await queue.addIfNew(key, { jobId: 'x', key, delay: '1h' }), true, key);
+    assert.deepEqual(await drain(), keys);
+  });
+}
+
+test('dropping or cancelling a delayed job as a scheduled record frees its id', async (t) => {
+  const { queue, drain } = await setUp(t, 'records', { partitions: 3 });
+  const topic = 'records.schedule';
+  const ids = ['cli', 'console', 'empty', 'pinned', 'tombstone'];
+  for (const jobId of [...ids, 'kept']) await queue.add('old', { jobId, key: 'ann', delay: '1h' });
+  assert.equal((await runJackdaw(cluster, `schedule drop ${topic} ${await positionOf('records', 'cli')} -y`)).code, 0);
+  const [partition, offset] = (await positionOf('records', 'console')).split(':').map(Number);
+  await ApiClient.of(cluster).send('POST', `/topics/${topic}/waiting`, { action: 'drop', partition, offset });
+  await cluster.produce(topic, [{ value: '', headers: [{ key: 'deliver-id', value: 'empty' }] }]);
+  const pinned = `-p ${partitionForKey(Buffer.from('pinned'), 3)} -H deliver-id=pinned`;
+  for (const args of [pinned, '-H deliver-id=tombstone'])
+    assert.equal((await runJackdaw(cluster, `produce ${topic} -k any --tombstone ${args}`)).code, 0);
+  for (const jobId of [...ids, 'kept'])
+    assert.equal(await queue.addIfNew(jobId, { jobId, key: 'ann', delay: '1h' }), jobId !== 'kept', jobId);
+  assert.deepEqual(await drain(), [...ids, 'old'].toSorted());
+});
+
+test("in an ordered queue, dropping one key's job leaves the id taken for the other keys", async (t) => {
+  const { queue } = await setUp(t, 'one-key', { ordered: true });
+  const add = (key: string) => queue.addIfNew(key, { jobId: 'x', key, delay: '1h' });
+  await add('ann');
+  const position = await positionOf('one-key', 'x');
+  await add('bob');
+  assert.equal((await runJackdaw(cluster, `schedule drop one-key.schedule ${position} -y`)).code, 0);
+  assert.deepEqual([await add('ann'), await add('bob')], [true, false]);
+});
+
+test("the cancellations that the gateway sends for a replacement leave the job's id taken", async (t) => {
+  const { queue } = await setUp(t, 'routed', { partitions: 3, ordered: true });
+  const producer = new Producer(client);
+  t.after(() => producer.close());
+  const add = (key: string) => queue.addIfNew(key, { jobId: 'x', key, delay: '1h' });
+  await add('a');
+  const headers = [{ key: 'deliver-id', value: 'x' }, broadcastHeader];
+  const partition = partitionForKey(Buffer.from('a'), 3);
+  await new ScheduleRouter(client, producer).send({ topic: 'routed.schedule', partition, value: null, headers });
+  assert.equal(await add('a'), false);
+});
+
+test('a tombstone in a transaction cancels a delayed job, although it cannot free the id', async (t) => {
+  const { queue } = await setUp(t, 'in-transaction');
+  await queue.add('old', { jobId: 'x', delay: '1h' });
+  const args = 'produce in-transaction.schedule -k any --tombstone -H deliver-id=x --transactional-id cancel';
+  assert.equal((await runJackdaw(cluster, args)).code, 0);
+  await cluster.waitFor('the cancellation', async () => (await queue.getJob('x')) === null);
 });
 
 test('a purge removes the jobs that are just coming due, and frees their ids', async (t) => {

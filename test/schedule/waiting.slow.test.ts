@@ -178,6 +178,10 @@ test('the CLI lists, delivers and drops records, and requires confirmation to dr
   assert.deepEqual([names.length, typeof listed[0]?.dueMs], [2, 'number']);
   assert.match((await run('schedule list later')).stdout, new RegExp(`^later +${names[1]} +\\S+Z +orders +a +- +\\d+$`, 'm'));
   assert.match((await run('schedule deliver later 0-1')).stderr, /"0-1" is not a valid record position.*PARTITION:OFFSET/s);
+  for (const command of ['deliver', 'drop --yes']) {
+    const { stderr } = await run(`schedule ${command} later ${names[0]} 99:0`);
+    assert.match(stderr, /later has no partition 99.*its partitions are 0 to \d/s);
+  }
   assert.match((await run(`schedule deliver later ${names[0]}`)).stdout, /due now/);
   assert.deepEqual(await started.values('orders', { count: 1 }), ['one']);
   const rejected = await run(`schedule drop later ${names[1]}`);

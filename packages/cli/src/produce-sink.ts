@@ -39,7 +39,7 @@ export async function openSink(
   const { acks, ...others } = options;
   if (acks !== -1) throw new UsageError('--transactional-id requires --acks all');
   const producer = await TransactionalProducer.open(cluster, { ...others, transactionalId });
-  const router = new ScheduleRouter(cluster, producer);
+  const router = new ScheduleRouter(cluster, producer, { isTransactional: true });
   producer.begin();
   return {
     isTransactional: true,

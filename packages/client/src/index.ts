@@ -350,6 +350,7 @@ export { createQueue, describeQueueSupport, type InspectedQueue, type QueueResou
 export { parseQueueOptions, toCount, toDurationMs, toFlag } from './queues/parse-options.ts';
 export { CancellationResults } from './queues/cancellation-results.ts';
 export { describeDependent, type TopicDependent } from './admin/topic-dependents.ts';
+export { dropScheduledRecords } from './queues/drop-scheduled.ts';
 export { deleteQueue } from './queues/delete-queue.ts';
 export {
   defaultListedJobs,
@@ -363,7 +364,7 @@ export {
 export { jobStates, type JobAction, type JobPosition, type JobQuery, type QueueJob } from './queues/job-store.ts';
 export { searchedFinishedJobs } from './queues/queued-jobs.ts';
 export { declareQueue } from './queues/declare-queue.ts';
-export { updateQueue } from './queues/update-queue.ts';
+export { queueSettingsMaxAgeMs, updateQueue } from './queues/update-queue.ts';
 export { setQueuePaused } from './queues/pause-queue.ts';
 export { needsJackdaw, QueueError, throwWithHint } from './queues/queue-error.ts';
 export {

@@ -4,7 +4,7 @@
  * In a schedule topic, such a record goes to its id's partition. An earlier record with the id can be in any other partition, if
  * partitions were added or release 0.8.0 accepted it. So once the record is acknowledged, the others each get a cancellation.
  */
-import { broadcastHeader } from '@jackdaw/protocol';
+import { broadcastHeader, dedupIdHeader } from '@jackdaw/protocol';
 import { describeIds } from './admin/describe-ids.ts';
 import type { Cluster } from './cluster.ts';
 import { UnsupportedError } from './errors.ts';
@@ -27,13 +27,15 @@ const lookupLifetimeMs = 1_000;
 export class ScheduleRouter {
   readonly #cluster: Cluster;
   readonly #producer: { send(record: ProducerRecord): Promise<Delivery> };
+  readonly #isTransactional: boolean;
   readonly #lookups = new Map<string, Lookup>();
   /** For each topic, the last record that has yet to reach the producer. Later ones wait for it, to keep their order. */
   readonly #waiting = new Map<string, Promise<unknown>>();
   readonly #partitionCounts = new Map<string, Promise<number>>();
   readonly #unsettled = new Set<Promise<unknown>>();
 
-  constructor(cluster: Cluster, producer: { send(record: ProducerRecord): Promise<Delivery> }) {
+  constructor(cluster: Cluster, producer: { send(record: ProducerRecord): Promise<Delivery> }, { isTransactional = false } = {}) {
+    this.#isTransactional = isTransactional;
     this.#cluster = cluster;
     this.#producer = producer;
   }
@@ -41,15 +43,21 @@ export class ScheduleRouter {
   /** A record that names its partition goes only there. */
   send(record: ProducerRecord): Promise<Delivery> {
     const { topic, partition, headers } = record;
-    const id = partition === undefined ? toBytes(headers?.findLast(({ key }) => key === idHeader)?.value) : null;
+    // A queue's library names the partitions of its cancellations, marks them as broadcasts, and decides which of them free an id.
+    const mayChange = partition === undefined || (isCancellation(record) && !hasHeader(record, broadcastHeader.key));
+    const id = mayChange ? toBytes(headers?.findLast(({ key }) => key === idHeader)?.value) : null;
     const before = this.#waiting.get(topic);
     if (id === null && before === undefined) return this.#producer.send(record);
     const route = id === null ? null : this.#kindOf(topic);
     // The result is wrapped, so that the next record does not wait for the broker's response.
     const handedOver = Promise.allSettled([route, before]).then(([kind]) => {
       if (kind.status === 'rejected') throw kind.reason;
-      const isRouted = id !== null && (kind.value === 'schedule' || (kind.value === 'queueSchedule' && isCancellation(record)));
-      return { delivery: isRouted ? this.#sendById(record, id) : this.#producer.send(record) };
+      if (id === null) return { delivery: this.#producer.send(record) };
+      const cancelsJob = kind.value === 'queueSchedule' && isCancellation(record);
+      // The brokers reject a deduplication id in a transaction.
+      const sent = cancelsJob && !this.#isTransactional ? withRelease(record, id) : record;
+      const isRouted = partition === undefined && (kind.value === 'schedule' || cancelsJob);
+      return { delivery: isRouted ? this.#sendById(sent, id) : this.#producer.send(sent) };
     });
     const delivery = handedOver.then((sent) => sent.delivery);
     const placed: Promise<unknown> = Promise.allSettled([handedOver]).then(
@@ -115,6 +123,16 @@ export class ScheduleRouter {
     this.#partitionCounts.set(topic, count);
     return count;
   }
+}
+
+/** Makes the cancellation of a delayed job also free its id, as the queue's library does. Only a null value frees an id. */
+function withRelease(cancellation: ProducerRecord, id: Uint8Array): ProducerRecord {
+  if (hasHeader(cancellation, dedupIdHeader)) return cancellation;
+  return { ...cancellation, value: null, headers: [...(cancellation.headers ?? []), { key: dedupIdHeader, value: id }] };
+}
+
+function hasHeader({ headers = [] }: ProducerRecord, name: string): boolean {
+  return headers.some(({ key }) => key === name);
 }
 
 function isCancellation({ value, headers = [] }: ProducerRecord): boolean {

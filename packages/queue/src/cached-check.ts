@@ -1,7 +1,6 @@
 /** A lookup that must succeed before jobs are sent. It is repeated now and then, in case a topic has been replaced. */
 import type { Clock } from '@jackdaw/base';
-
-const recheckIntervalMs = 10_000;
+import { queueSettingsMaxAgeMs } from '@jackdaw/client';
 
 export class CachedCheck<T> {
   readonly #clock: Clock;
@@ -23,10 +22,12 @@ export class CachedCheck<T> {
   /** Concurrent callers share one lookup. A failure is not cached. */
   get(): Promise<T> {
     if (this.#result !== undefined && this.#clock.monotonicMs() < this.#recheckAtMs) return this.#result;
+    // An update relies on this age, so it counts from the request, however late the response comes.
+    const expiryMs = this.#clock.monotonicMs() + queueSettingsMaxAgeMs;
     this.#recheckAtMs = Infinity;
     this.#result = this.#check();
     this.#result.then(
-      () => (this.#recheckAtMs = this.#clock.monotonicMs() + recheckIntervalMs),
+      () => (this.#recheckAtMs = expiryMs),
       () => (this.#recheckAtMs = 0),
     );
     return this.#result;

@@ -101,6 +101,28 @@ test('D21: a jobId is one job with and without a delay, and the jobs beside a du
   assert.deepEqual(sorted(jobs.map(({ data }) => Number(data))), numbers(30));
 });
 
+test("once an update has made a queue ordered, a running producer keeps a key's jobs in one partition", async (t) => {
+  const { queue, client } = await setUp(t, 'switched', { partitions: 4 });
+  const running = new Queue('switched', { brokers: single.bootstrapServers });
+  t.after(() => running.close());
+  const endOffsets = async (topic: string): Promise<number[]> => {
+    const ends = numbers(4).map((partition) => ({ topic, partition, at: 'latest' }) as const);
+    return (await listOffsets(client, ends)).map(({ offset }) => offset);
+  };
+  const addAll = (ids: number[]) =>
+    Promise.all(ids.flatMap((i) => [0, '1h'].map((delay) => running.add(i, { jobId: `id-${i}-${delay}`, key: 'ann', delay }))));
+  await addAll([-1]);
+  await queue.update({ ordered: true });
+  const topics = ['switched', 'switched.schedule'];
+  const before = await Promise.all(topics.map(endOffsets));
+  await addAll(numbers(12));
+  for (const [index, topic] of topics.entries()) {
+    const ends = await endOffsets(topic);
+    const written = numbers(4).filter((partition) => ends[partition] !== before[index]?.[partition]);
+    assert.deepEqual(written, [partitionForKey(Buffer.from('ann'), 4)], topic);
+  }
+});
+
 test('after a delayed job has run, replace adds a job and cancel frees the id', async (t) => {
   const { queue, work } = await setUp(t, 'again', { partitions: 2 });
   const { jobs } = work();

@@ -1,8 +1,10 @@
 /**
  * Parses scheduled record arguments in the PARTITION:OFFSET form that `schedule list` prints.
  */
+import type { Cluster } from '@jackdaw/client';
 import type { Argv } from 'yargs';
 import { UsageError } from '../failure.ts';
+import { selectPartitions } from '../find-topic.ts';
 import type { GlobalArgs } from '../global-args.ts';
 
 interface RecordArgs extends GlobalArgs {
@@ -38,4 +40,9 @@ export function parseRecordArgs(args: readonly string[], listCommand = 'schedule
     }
     return { partition: Number(partition), offset: Number(offset) };
   });
+}
+
+/** Throws if the topic or a record's partition does not exist. The client would wait for it to appear. */
+export async function expectPartitions(cluster: Cluster, topic: string, records: readonly NamedRecord[]): Promise<void> {
+  await selectPartitions(cluster, `${topic}:${records.map(({ partition }) => partition).join(',')}`);
 }

@@ -9,7 +9,6 @@ import { listOffsets } from '../admin/offsets.ts';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
 import { maxDecompressedBytes } from '../fetched-batches.ts';
-import type { TopicMetadata } from '../metadata.ts';
 import { withSender } from '../record-sender.ts';
 import { DeadLetterTopic } from '../redrive/dead-letter-topic.ts';
 import { allTopicIdsOf } from '../redrive/former-topics.ts';
@@ -24,7 +23,8 @@ import type { JobAction, JobPosition, JobQuery, JobScan, JobState, JobStore, Job
 import { NewestJobs } from './newest-jobs.ts';
 import { needsJackdaw, unknownQueue } from './queue-error.ts';
 import { QueuedJobs } from './queued-jobs.ts';
-import { findHeldIds, isWriteDenial, mayHoldIds, releaseIds, unfreedIdsError, type RemovedJob } from './release-ids.ts';
+import { findHeldIds, findIdHolder, isWriteDenial, releaseIds, unfreedIdsError } from './release-ids.ts';
+import type { IdHolder, RemovedJob } from './release-ids.ts';
 import { ScheduledJobs } from './scheduled-jobs.ts';
 
 export interface JobAdminOptions extends Partial<PageReaderOptions> {
@@ -185,10 +185,10 @@ export class JobAdmin {
     if (validateOnly) return none;
     // Follow the direction in which jobs move, so that one that comes due meanwhile is removed from the job topic.
     const store = await this.#openScheduled();
-    const holdsIds = store !== null && (await mayHoldIds(this.#cluster, store.topic));
-    const release = (jobs: RemovedJob[]): Promise<void> => (holdsIds ? this.#releaseIds(store.topic, jobs) : Promise.resolve());
+    const holder = store && (await findIdHolder(this.#cluster, store.topic));
+    const release = (jobs: RemovedJob[]): Promise<void> => (holder === null ? Promise.resolve() : this.#releaseIds(holder, jobs));
     const scheduled = await store?.purge(repeating, release);
-    const unstarted = holdsIds ? await queued.listUnstarted() : [];
+    const unstarted = holder === null ? [] : await queued.listUnstarted();
     const waiting = await queued.purge();
     const discarded = dead ? await this.#changeDeadLetters((store) => store.purge()) : 0;
     await release(unstarted).catch((error: unknown) => this.#expectFreeIds(error, unstarted));
@@ -305,12 +305,13 @@ export class JobAdmin {
 
   async #freeId(job: RemovedJob): Promise<void> {
     const topic = await findTopic(this.#cluster, this.#names.scheduleTopic);
-    if (topic !== null && (await mayHoldIds(this.#cluster, topic))) await releaseIds(topic, [job], this.#options.send);
+    const holder = topic && (await findIdHolder(this.#cluster, topic));
+    if (holder !== null) await releaseIds(holder, [job], this.#options.send);
   }
 
   /** Uses a producer of its own, because the caller's may send each record in a request of its own. */
-  async #releaseIds(topic: TopicMetadata, jobs: readonly RemovedJob[]): Promise<void> {
-    if (jobs.length > 0) await withSender(this.#cluster, (send) => releaseIds(topic, jobs, send));
+  async #releaseIds(holder: IdHolder, jobs: readonly RemovedJob[]): Promise<void> {
+    if (jobs.length > 0) await withSender(this.#cluster, (send) => releaseIds(holder, jobs, send));
   }
 
   async #alterAt(action: JobAction, record: JobPosition, queued: QueuedJobs): Promise<boolean> {

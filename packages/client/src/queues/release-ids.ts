@@ -3,9 +3,10 @@
  * leaders of the job topic free theirs by themselves.
  */
 import { limitTable, utf8Encode } from '@jackdaw/base';
-import { broadcastHeader, dedupIdHeader, ErrorCode } from '@jackdaw/protocol';
-import { describeIds } from '../admin/describe-ids.ts';
+import { broadcastHeader, dedupIdHeader, ErrorCode, type JobIdScope } from '@jackdaw/protocol';
+import { describeIds, type IdRules } from '../admin/describe-ids.ts';
 import { listOffsets } from '../admin/offsets.ts';
+import type { ScheduledRecord } from '../admin/schedules.ts';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError } from '../errors.ts';
 import type { TopicMetadata } from '../metadata.ts';
@@ -16,14 +17,21 @@ import { readRanges, type JobTopic } from './job-store.ts';
 
 export interface RemovedJob {
   readonly id: string;
+  /** Null if the job has no key, or its key is unknown. */
   readonly key: string | null;
   /** Set if the job was removed from the schedule topic. */
   readonly partition?: number | undefined;
 }
 
+/** A queue's schedule topic that may hold ids. */
+export interface IdHolder {
+  readonly topic: TopicMetadata;
+  readonly scope: JobIdScope;
+}
+
 /** A schedule topic takes a null value only as a cancellation. This name matches no job, so the record only releases the id. */
 const noJob = { key: 'deliver-id', value: 'jackdaw-release' };
-const maxConcurrentJobs = 5_000;
+const maxConcurrentRecords = 10_000;
 /** A user who may write to no topic is already denied a producer id, with the cluster's error. */
 const denials: ReadonlySet<number> = new Set([ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.CLUSTER_AUTHORIZATION_FAILED]);
 
@@ -31,18 +39,25 @@ export function isWriteDenial(error: unknown): boolean {
   return error instanceof KafkaError && denials.has(error.code);
 }
 
-/** False if the topic has no id window, or no job was ever added with a delay. */
-export async function mayHoldIds(cluster: Cluster, { name: topic, partitions }: TopicMetadata): Promise<boolean> {
-  if ((await idWindowMsOf(cluster, topic)) === 0) return false;
+/** Returns null if the topic has no id window, or no job was ever added with a delay. */
+export async function findIdHolder(cluster: Cluster, metadata: TopicMetadata): Promise<IdHolder | null> {
+  const { name: topic, partitions } = metadata;
+  const { windowMs, jobIdScope: scope } = await idRulesOf(cluster, topic);
+  if (windowMs === 0) return null;
   const ends = await listOffsets(
     cluster,
     partitions.map(({ partition }) => ({ topic, partition, at: 'latest' })),
   );
-  return ends.some(({ offset }) => offset !== 0);
+  return ends.some(({ offset }) => offset !== 0) ? { topic: metadata, scope } : null;
+}
+
+/** Returns the job whose id is released when this record is dropped, if there is one. The listing does not have its key. */
+export function toRemovedJob({ deliverId: id, repeat, partition }: ScheduledRecord): RemovedJob | null {
+  return id === null || repeat !== null ? null : { id, key: null, partition };
 }
 
 export async function releaseIds(
-  { name: topic, partitions }: TopicMetadata,
+  { topic: { name: topic, partitions }, scope }: IdHolder,
   jobs: readonly RemovedJob[],
   send: SendRecord,
 ): Promise<void> {
@@ -50,9 +65,14 @@ export async function releaseIds(
   const release = ({ id, key, partition: own }: RemovedJob): Promise<unknown>[] => {
     if (id.length > limitTable.deliverIdLength.value) return [];
     const headers = [noJob, { key: dedupIdHeader, value: id }, broadcastHeader];
-    const holders = new Set([hash(id), hash(key ?? id), own ?? hash(id)]);
+    // The job may have replaced those of other keys, whose ids are still taken in the partitions of these keys.
+    const mayBeAnywhere = scope === 'key' ? key === null : scope !== 'queue';
+    const holders = new Set(
+      mayBeAnywhere ? partitions.map(({ partition }) => partition) : [hash(id), hash(key ?? id), own ?? hash(id)],
+    );
     return Array.from(holders, (partition) => send({ topic, partition, key, value: null, headers }));
   };
+  const maxConcurrentJobs = Math.ceil(maxConcurrentRecords / (scope === 'queue' ? 2 : partitions.length));
   for (let first = 0; first < jobs.length; first += maxConcurrentJobs)
     await Promise.all(jobs.slice(first, first + maxConcurrentJobs).flatMap(release));
 }
@@ -61,7 +81,8 @@ export async function releaseIds(
 export async function findHeldIds(source: JobTopic, ids: ReadonlySet<string>): Promise<Set<string>> {
   const { cluster } = source.reader;
   const { name: topic, partitions } = source.topic;
-  const timestamp = Math.max(Math.floor(cluster.options.platform.clock.wallMs() - (await idWindowMsOf(cluster, topic))), 0);
+  const { windowMs } = await idRulesOf(cluster, topic);
+  const timestamp = Math.max(Math.floor(cluster.options.platform.clock.wallMs() - windowMs), 0);
   const held = new Set<string>();
   for (const { partition } of partitions) {
     const [start] = await listOffsets(cluster, [{ topic, partition, at: { timestamp } }]);
@@ -88,6 +109,6 @@ export function unfreedIdsError(topic: string, ids: ReadonlySet<string>): KafkaE
   return new KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, message);
 }
 
-async function idWindowMsOf(cluster: Cluster, topic: string): Promise<number> {
-  return (await cluster.retrying(() => describeIds(cluster, topic), { what: `check the id window of ${topic}` })).windowMs;
+export function idRulesOf(cluster: Cluster, topic: string): Promise<IdRules> {
+  return cluster.retrying(() => describeIds(cluster, topic), { what: `check the id window of ${topic}` });
 }

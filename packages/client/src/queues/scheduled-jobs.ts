@@ -16,7 +16,7 @@ import { clampRanges, mergeRanges, type OffsetRange } from '../redrive/offset-ra
 import type { PageRecord } from '../redrive/page-reader.ts';
 import { filterOf, matches, offsetsToSearch, partitionsToSearch, readRanges, toJob } from './job-store.ts';
 import type { JobAction, JobPosition, JobQuery, JobScan, JobStore, JobTopic, QueueJob } from './job-store.ts';
-import type { RemovedJob } from './release-ids.ts';
+import { toRemovedJob, type RemovedJob } from './release-ids.ts';
 
 const offsetsPerRequest = 5_000;
 
@@ -77,9 +77,7 @@ export class ScheduledJobs implements JobStore {
       const outcomes = await alterScheduledRecords(this.#cluster, { action: 'drop', topic: this.#topic, records });
       const dropped = records.filter((_, index) => outcomes[index]?.error === undefined);
       for (const { repeat } of dropped) counts[repeat === null ? 'delayed' : 'repeating']++;
-      await onRemoved(
-        dropped.flatMap(({ deliverId: id, repeat }) => (id === null || repeat !== null ? [] : { id, key: null, partition })),
-      );
+      await onRemoved(dropped.flatMap((record) => toRemovedJob(record) ?? []));
       for (const { error } of outcomes) if (error !== undefined && error.code !== ErrorCode.INVALID_RECORD_STATE) throw error;
       if (dropped.length < records.length)
         throw new KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE, 'some jobs are being delivered to the job topic');

@@ -4,11 +4,12 @@ import { deadLetterTopicKey, dedupWindowKey, queueNames } from '@jackdaw/protoco
 import { alterConfigs } from '../admin/configs.ts';
 import { findTopic } from '../admin/find-topic.ts';
 import type { Cluster } from '../cluster.ts';
+import { sleepUnlessAborted } from '../sleep.ts';
 import { checkBackoff, expectDone, inspectQueue, isConfig, type QueueResource } from './create-queue.ts';
 import { findQueues } from './find-queues.ts';
 import { isOptionKey } from './option-conflicts.ts';
 import { QueueError, unknownQueue } from './queue-error.ts';
-import { checkIdWindow, type Difference, type QueueOptions } from './queue-plan.ts';
+import { checkIdWindow, orderKey, type Difference, type QueueOptions } from './queue-plan.ts';
 
 export interface SettingChange {
   readonly type: QueueResource['type'];
@@ -18,7 +19,17 @@ export interface SettingChange {
   readonly after: string;
 }
 
-/** Options that are undefined keep their values. Returns what has changed. */
+/** How long a producer may use a queue's settings after it has requested them. */
+export const queueSettingsMaxAgeMs = 10_000;
+/** The broker that a producer asks may learn of a change a little later than the one that has confirmed it. */
+const metadataLagMs = 1_000;
+
+/**
+ * Options that are undefined keep their values. Returns what has changed.
+ *
+ * The ordering decides how producers partition jobs and compare their ids. After changing it, the call waits until every producer
+ * has had to read it again.
+ */
 export async function updateQueue(
   cluster: Cluster,
   queue: string,
@@ -50,6 +61,11 @@ export async function updateQueue(
       throw new QueueError('FAILED', errorMessageOf(error), { hint, isPartial: done > 0, cause: error });
     });
   }
+  const changesOrder = changed
+    .flatMap(changesOf)
+    .some(({ key, actual, value }) => key === orderKey && (actual || 'none') !== value);
+  if (changesOrder && !isDryRun)
+    await sleepUnlessAborted(cluster.options.platform.scheduler, queueSettingsMaxAgeMs + metadataLagMs, undefined);
   return changed.flatMap((resource) =>
     changesOf(resource).map(({ key, actual: before, value: after }) => ({
       type: resource.type,

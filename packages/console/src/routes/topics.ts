@@ -6,6 +6,7 @@ import {
   createPartitions,
   createTopics,
   deleteTopics,
+  dropScheduledRecords,
   listScheduledRecords,
   type Outcome,
 } from '@jackdaw/client';
@@ -249,7 +250,13 @@ async function alterPendingRecord(call: Call): Promise<{ readonly partition: num
     partition: wholeOf(fields, 'partition', { min: 0, max: partitions.size - 1 }),
     offset: wholeOf(fields, 'offset', { min: 0, max: Number.MAX_SAFE_INTEGER }),
   };
-  expectSuccess(await call.withClient((cluster) => alterScheduledRecords(cluster, { action, topic, records: [record] })));
+  const records = [record];
+  const outcomes = await call.withClient((cluster) =>
+    action === 'drop'
+      ? dropScheduledRecords(cluster, topic, records)
+      : alterScheduledRecords(cluster, { action, topic, records }),
+  );
+  expectSuccess(outcomes);
   return record;
 }
 

@@ -3,16 +3,15 @@
  */
 import { alterScheduledRecords } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
-import { expectTopic } from '../../find-topic.ts';
 import { printOutcomes } from '../../outcomes.ts';
-import { parseRecordArgs, withRecords } from '../../schedule/records.ts';
+import { expectPartitions, parseRecordArgs, withRecords } from '../../schedule/records.ts';
 
 export const command = defineCommand({
   build: withRecords,
   run: async ({ topic, records: recordArgs }, context) => {
     const records = parseRecordArgs(recordArgs);
     const cluster = await context.connect();
-    await expectTopic(cluster, topic);
+    await expectPartitions(cluster, topic, records);
     const outcomes = await alterScheduledRecords(cluster, { action: 'deliver', topic, records });
     return printOutcomes(context.out, outcomes, { done: 'due now' });
   },
