@@ -43,7 +43,7 @@ export class ScheduleRouter {
   /** A record that names its partition goes only there. */
   send(record: ProducerRecord): Promise<Delivery> {
     const { topic, partition, headers } = record;
-    // A queue's library names the partitions of its cancellations, marks them as broadcasts, and decides which of them free an id.
+    // A queue's library sends its cancellations as broadcasts to named partitions, and decides itself which of them free an id.
     const mayChange = partition === undefined || (isCancellation(record) && !hasHeader(record, broadcastHeader.key));
     const id = mayChange ? toBytes(headers?.findLast(({ key }) => key === idHeader)?.value) : null;
     const before = this.#waiting.get(topic);
