@@ -196,7 +196,6 @@ export const partExceptions: ReadonlyMap<string, string> = new Map();
 /** The subpath exports that may be imported, each with the reason. */
 export const subpathExports: ReadonlyMap<string, string> = new Map([
   ['@jackdaw/base/json-text', "the console's pages have a size limit, and need nothing else of the package"],
-  ['@jackdaw/client/csv', 'only exports of records need the CSV library'],
   ['@jackdaw/client/drain', 'only the planner of drains needs the metadata package'],
   ['@jackdaw/client/expression', 'the CEL library is slow to load, and only searches with an expression need it'],
   ['@jackdaw/client/openid', 'only single sign-on needs the OpenID Connect library'],
@@ -242,7 +241,6 @@ export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['prom-client', ['broker']],
   ['@node-rs/crc32', ['codecs']],
   ['@marcbachmann/cel-js', ['client']],
-  ['csv-stringify', ['client']],
   ['openid-client', ['client']],
   ['preact', ['console']],
   ['@preact/signals', ['console']],
@@ -278,7 +276,7 @@ export const machinePathPattern = new RegExp(['/wo' + 'rk/', '/ro' + 'ot/', '/ho
 export const programs: readonly RegExp[] = [
   /^packages\/[a-z]+\/src\/index\.ts$/,
   /^packages\/client\/src\/security\/(exports|openid)\.ts$/,
-  /^packages\/client\/src\/(record-csv|admin\/drain|expression\/expression)\.ts$/,
+  /^packages\/client\/src\/(admin\/drain|expression\/expression)\.ts$/,
   /^packages\/base\/src\/json-text\.ts$/,
   /^packages\/queue\/src\/writer\.ts$/,
   /^packages\/cli\/src\/(docs-)?main\.ts$/,

@@ -85,6 +85,7 @@ export {
   type RecordPart,
   type SchemaFrame,
 } from './schema-frame.ts';
+export { csvErrorRowOf, csvHeader, csvRowOf, type RecordPosition } from './record-csv.ts';
 export { sleepUnlessAborted } from './sleep.ts';
 export { softwareVersion } from './software-version.ts';
 export { realTime } from './real-time.ts';

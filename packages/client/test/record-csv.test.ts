@@ -40,3 +40,21 @@ test('no cell is a formula, whether a spreadsheet splits at commas, semicolons o
   }
   assert.match(csvRowOf({ ...record, value: Buffer.from('a=b-c') }), /,"a=b-c",/);
 });
+
+test('a negative number is written as it is, but not a formula that starts like one', () => {
+  const cellOf = (text: string) => csvRowOf({ ...record, value: Buffer.from(text) }).split(',')[5];
+  for (const text of ['-12.5', '-7', '-1.5E-3']) assert.equal(cellOf(text), `"${text}"`);
+  for (const text of ['-12.5+A1', '-1-2', '-', '+49', '-1\n']) assert.equal(cellOf(text), `"'${text}"`);
+});
+
+test('a large value of quotes, formulas or spaces is escaped in full', () => {
+  const count = 500_000;
+  const lengthOf = (text: string) => csvRowOf({ ...record, value: Buffer.from(text) }).length;
+  for (const [piece, escapedLength] of [
+    ['"', 2],
+    [';=', 3],
+    [' ', 1],
+  ] as const) {
+    assert.equal(lengthOf(piece.repeat(count)) - lengthOf(''), count * escapedLength);
+  }
+});

@@ -6,6 +6,8 @@
  */
 import { errorMessageOf } from '@jackdaw/base';
 import {
+  csvHeader,
+  csvRowOf,
   filterWarnings,
   listOffsets,
   listTopics,
@@ -84,7 +86,7 @@ export const command = defineCommand({
     const search = searchFor(args.contains ?? '');
     const expression =
       args.match === undefined ? null : await ExpressionFilter.compile(args.match, (text) => context.out.warn(text));
-    const csv = args.format === 'csv' ? await loadCsv(context) : null;
+    const csv = args.format === 'csv' ? csvFormat(context) : null;
     const range = parseOffsetRange(args.offset ?? (args['from-beginning'] ? 'start' : 'end'));
     for (const warning of [...filterWarnings(args, '--match'), ...warningsOfRange(range)]) context.out.warn(warning);
     const cluster = await context.connect({ withCodecs: true });
@@ -162,10 +164,9 @@ function partitionNumbers(given: readonly string[] | undefined): number[] | unde
     });
 }
 
-async function loadCsv({ out }: Context): Promise<{ readonly header: string; readonly write: RecordWriter }> {
+function csvFormat({ out }: Context): { readonly header: string; readonly write: RecordWriter } {
   if (out.format === 'json' || out.format === 'ndjson')
     throw new UsageError(`--format csv cannot be combined with --output ${out.format}`, 'remove one of them');
-  const { csvHeader, csvRowOf } = await import('@jackdaw/client/csv');
   return { header: csvHeader, write: (record) => Buffer.from(csvRowOf(record)) };
 }
 

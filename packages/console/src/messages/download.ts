@@ -2,8 +2,7 @@
  * Streams complete records as newline-delimited JSON or CSV, up to the current log end offset, with backpressure.
  */
 import { limitTable } from '@jackdaw/base';
-import type { Cluster } from '@jackdaw/client';
-import { csvErrorRowOf, csvHeader, type RecordPosition } from '@jackdaw/client/csv';
+import { csvErrorRowOf, csvHeader, type Cluster, type RecordPosition } from '@jackdaw/client';
 import { writeAndDrain, writeCostOf, type RequestScope } from '@jackdaw/http';
 import type { Unevaluated } from '../contract.ts';
 import { unreadFirst, type LogReader, type SchemaLookup } from './log-reader.ts';

@@ -2,8 +2,7 @@
  * Serializes a record that a scan has found, for a download or a resend. The scanning thread passes records on as text.
  */
 import { limitTable } from '@jackdaw/base';
-import { recordData, type ConsumedRecord, type ProducerRecord } from '@jackdaw/client';
-import { csvRowOf } from '@jackdaw/client/csv';
+import { csvRowOf, recordData, type ConsumedRecord, type ProducerRecord } from '@jackdaw/client';
 
 /**
  * The formats that hold a complete record. `line` is the CLI's JSON format, `csv` is a CSV row, and `stored` is an internal
@@ -12,8 +11,7 @@ import { csvRowOf } from '@jackdaw/client/csv';
 export type WholeForm = 'line' | 'csv' | 'stored';
 
 /**
- * The size limit for a record in a CSV download. Escaping a cell needs far more memory than the result, and spreadsheets cannot
- * show a larger cell anyway.
+ * The size limit for a record in a CSV download. Spreadsheets cannot show a larger cell.
  */
 export const maxCsvRecordBytes = limitTable.httpDataBytes.value / 2;
 
