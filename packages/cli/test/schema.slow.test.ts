@@ -57,7 +57,7 @@ test('schemas can be registered, listed, checked and deleted', async () => {
     ['schema check orders-value DIR/broken.avsc', 1, /^not compatible\n(.*\n)*.*must/],
     ['schema register orders-value DIR/broken.avsc', 1, /^error: INCOMPATIBLE_SCHEMA: .*must/],
     ['schema check orders-value DIR/new.avsc', 0, /^compatible\n$/],
-    ['schema check other-value DIR/new.avsc', 0, /^compatible\n$/],
+    ['schema check other-value DIR/new.avsc', 0, /^compatible\nwarning: subject other-value has no versions/],
     ['schema register orders-value DIR/new.avsc', 0, /\norders-value +2 +2 +avro\n/],
     ['schema register boxes-value DIR/order.proto', 0, /\nboxes-value +1 +3 +protobuf\n/],
     ['schema list -o name', 0, /^boxes-value:1\norders-value:2\n$/],

@@ -1,6 +1,7 @@
 /**
  * Checks whether data written with one Avro schema can always be read with another. It follows Java's `SchemaCompatibility`, as
- * all registries do, and `test/avro/beside-java` compares the two.
+ * all registries do, and `test/avro/beside-java` compares the two. Unlike Java, it also rejects a change of a
+ * logical type that would change the values, such as a decimal's scale.
  *
  * Each pair of types is compared once. A pair that recurs within its own comparison is assumed compatible, because only some
  * other difference can make it incompatible.
@@ -8,6 +9,7 @@
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { shortened } from '../shortened.ts';
 import { Budget, BudgetExceededError } from './budget.ts';
+import { describeLogicalType } from './logical-types.ts';
 import { excerpt } from './names.ts';
 import { isPrimitiveName, type AvroSchema, type EnumType, type Field, type NamedType, type RecordType } from './schema.ts';
 
@@ -110,7 +112,8 @@ function comparePair(pair: Pair, comparison: Comparison): Verdict {
   const { verdicts, budget } = comparison;
   if (isPrimitiveName(reader.type) && isPrimitiveName(writer.type)) {
     budget.spend(1);
-    return canPromote(reader, writer) ? compatible : { problems: [cannotRead(pair)], broken: [] };
+    const problem = canPromote(reader, writer) ? changedMeaning(pair) : cannotRead(pair);
+    return problem === null ? compatible : { problems: [problem], broken: [] };
   }
   const ofReader = verdicts.get(reader) ?? new Map<AvroSchema, Verdict>();
   if (ofReader.size === 0) verdicts.set(reader, ofReader);
@@ -149,7 +152,8 @@ function compare(pair: Pair, verdict: Verdict, comparison: Comparison): void {
   } else if (reader.type === 'fixed' && writer.type === 'fixed') {
     compareNames({ reader, writer, path }, verdict);
     const describe = () => `${nameOf(reader)} has ${reader.size} bytes, but the writer's has ${writer.size}`;
-    if (reader.size !== writer.size) verdict.problems.push({ path, describe });
+    const problem = reader.size === writer.size ? changedMeaning(pair) : { path, describe };
+    if (problem !== null) verdict.problems.push(problem);
   } else if ('element' in reader && 'element' in writer && reader.type === writer.type) {
     const inner = { step: reader.type === 'array' ? 'items' : 'values', outer: path };
     compareNested({ reader: reader.element, writer: writer.element, path: inner }, verdict, comparison);
@@ -162,6 +166,16 @@ function canPromote(reader: AvroSchema, writer: AvroSchema): boolean {
   return reader.type === writer.type || promotions.get(reader.type)?.includes(writer.type) === true;
 }
 
+/**
+ * Finds a reader that would take the stored value for another one, such as 19.99 for 0.1999. Adding or removing a logical type
+ * keeps the value, and so does a change of a decimal's precision, or between a timestamp and a local one with the same unit.
+ */
+function changedMeaning({ reader, writer, path }: Pair): Problem | null {
+  const [read, written] = [reader, writer].map((schema) => ('properties' in schema ? describeLogicalType(schema) : null));
+  if (!read || !written || read.replace('local-', '') === written.replace('local-', '')) return null;
+  return { path, describe: () => `${read} would misread the writer's ${written}; add a new field instead` };
+}
+
 function cannotRead({ reader, writer, path }: Pair): Problem {
   return { path, describe: () => `${nameOf(reader)} cannot read ${nameOf(writer)}` };
 }
@@ -172,6 +186,13 @@ function cannotRead({ reader, writer, path }: Pair): Problem {
  */
 function tryBranches({ reader, writer, path }: Pair, { problems, broken }: Verdict, comparison: Comparison): void {
   const candidates: Verdict[] = [];
+  // Readers choose the branch with the writer's own type, even if another branch could read it by promotion.
+  const sameType =
+    reader.type === 'union' && isPrimitiveName(writer.type)
+      ? reader.branches.find(({ type }) => type === writer.type)
+      : undefined;
+  const problem = sameType === undefined ? null : changedMeaning({ reader: sameType, writer, path });
+  if (problem !== null) return void problems.push(problem);
   for (const [index, branch] of reader.type === 'union' ? reader.branches.entries() : []) {
     const verdict = comparePair({ reader: branch, writer, path: { step: String(index), outer: path } }, comparison);
     if (!isBroken(verdict)) return;

@@ -18,10 +18,33 @@ const carriers: ReadonlyMap<Json | undefined, (schema: Described) => boolean> = 
 /** Properties that select a Java class, which takes precedence over a logical type. */
 const javaProperties = ['avro.java.string', 'java-class', 'java-key-class', 'java-element-class'];
 
+export interface DecimalParams {
+  /** The maximum number of digits. */
+  readonly precision: number;
+  /** The number of digits after the decimal point. */
+  readonly scale: number;
+}
+
+/** Whether Java's library sees a logical type, which decides how it prints the schema. */
 export function hasLogicalType(schema: Described): boolean {
-  const { properties } = schema;
-  if (javaProperties.some((name) => typeof properties.get(name) === 'string')) return false;
-  return carriers.get(properties.get('logicalType'))?.(schema) === true;
+  return logicalTypeOf(schema) !== null && !javaProperties.some((name) => typeof schema.properties.get(name) === 'string');
+}
+
+/** Returns the name of the logical type, or null if there is none or it is invalid for its underlying type. */
+export function logicalTypeOf(schema: Described): string | null {
+  const name = schema.properties.get('logicalType');
+  return typeof name === 'string' && carriers.get(name)?.(schema) === true ? name : null;
+}
+
+/** The type's logical type must be `decimal`. */
+export function decimalParamsOf({ properties }: Described): DecimalParams {
+  return { precision: Number(properties.get('precision')), scale: Number(properties.get('scale') ?? 0n) };
+}
+
+/** Returns the logical type with a decimal's scale, as in `decimal with scale 2`, or null if there is none. */
+export function describeLogicalType(schema: Described): string | null {
+  const name = logicalTypeOf(schema);
+  return name === 'decimal' ? `decimal with scale ${decimalParamsOf(schema).scale}` : name;
 }
 
 function isType(type: Described['type']): (schema: Described) => boolean {

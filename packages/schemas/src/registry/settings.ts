@@ -38,7 +38,20 @@ export function configFor(state: RegistryState, subject: Scope): Config {
   const fields = { ...(own ?? { ...inherited(state.configs, subject), alias: null }) } as Record<string, unknown>;
   const general = state.configs.get(null);
   for (const name of inheritedFields) fields[name] ??= general?.[name];
-  return configIn(fields);
+  return configIn({ ...fields, compatibilityLevel: levelFor(state, subject) });
+}
+
+/**
+ * A config that sets no compatibility level does not hide the level of its context, or the global one. In Confluent's registry it
+ * does, so that an unrelated setting such as `normalize` resets the level to BACKWARD.
+ */
+function levelFor(state: RegistryState, scope: Scope): unknown {
+  return state.configs.get(scope)?.['compatibilityLevel'] ?? inheritedLevel(state, scope);
+}
+
+function inheritedLevel({ configs }: RegistryState, scope: Scope): unknown {
+  const outerScopes = [contextScopeOf(scope), globalScope].filter((outer) => outer !== scope);
+  return outerScopes.map((outer) => configs.get(outer)?.['compatibilityLevel'] ?? null).find((level) => level !== null);
 }
 
 /** Returns the subject that this one is an alias for, or null. An alias of an alias is not followed. */
@@ -52,10 +65,10 @@ export function aliasedSubject(subject: string, alias: string): string {
   return alias.startsWith(':.') ? normalSubject(alias) : referredSubject(subject, alias);
 }
 
-/** Returns the config set on this scope, or null if the scope inherits it. */
+/** Returns the config set on this scope, with the compatibility level that applies. Null if the scope inherits all of it. */
 export function ownConfig(state: RegistryState, scope: Scope): Config | null {
   const fields = state.configs.get(scope);
-  if (fields !== undefined) return configIn(fields);
+  if (fields !== undefined) return configIn({ ...fields, compatibilityLevel: levelFor(state, scope) });
   return isTop(scope) ? configIn({}) : null;
 }
 
@@ -95,7 +108,8 @@ export function setConfig(state: RegistryState, scope: Scope, change: ConfigChan
   if (scope !== null) expectNoSettingOnAlias(state, scope, { fields, change });
   const value = JSON.stringify({ ...named(scope), ...fields });
   const records = state.withStrayKeys({ key: settingKey('CONFIG', scope), value });
-  return { records, result: configIn(fields) };
+  const compatibilityLevel = fields['compatibilityLevel'] ?? inheritedLevel(state, scope);
+  return { records, result: configIn({ ...fields, compatibilityLevel }) };
 }
 
 /**
@@ -197,8 +211,11 @@ function emptied(state: RegistryState, scope: Scope): RegistryRecord[] {
 }
 
 function inherited<Value>(settings: ReadonlyMap<Scope, Value>, subject: Scope): Value | undefined {
-  const context = contextPrefix(parseSubject(subject ?? '').context);
-  return settings.get(context === '' ? null : context) ?? settings.get(globalScope);
+  return settings.get(contextScopeOf(subject)) ?? settings.get(globalScope);
+}
+
+function contextScopeOf(subject: Scope): Scope {
+  return contextPrefix(parseSubject(subject ?? '').context) || null;
 }
 
 /** Whether this is a top-level scope, which has default settings even without a record. */

@@ -26,6 +26,31 @@ describe('Avro compatibility', () => {
     ]);
   });
 
+  it('rejects a change of a logical type that changes the values', () => {
+    const decimal = (precision: number, scale: number) => ({ type: 'bytes', logicalType: 'decimal', precision, scale });
+    const long = (logicalType: string) => ({ type: 'long', logicalType });
+    const fixed = (scale: number) => ({ ...decimal(9, scale), type: 'fixed', name: 'F', size: 8 });
+    assert.deepEqual(problems(decimal(12, 4), decimal(12, 2)), [
+      "/: decimal with scale 4 would misread the writer's decimal with scale 2; add a new field instead",
+    ]);
+    for (const [reader, writer] of [
+      [fixed(4), fixed(2)],
+      [long('timestamp-micros'), long('timestamp-millis')],
+      [long('timestamp-millis'), { type: 'int', logicalType: 'date' }],
+      [['double', long('timestamp-micros')], long('timestamp-millis')],
+    ]) {
+      assert.match(problems(reader, writer).join(), /would misread/);
+    }
+    for (const [reader, writer] of [
+      [decimal(18, 2), decimal(12, 2)],
+      [long('timestamp-millis'), 'long'],
+      ['long', long('timestamp-millis')],
+      [long('timestamp-millis'), long('local-timestamp-millis')],
+    ]) {
+      assert.deepEqual(problems(reader, writer), []);
+    }
+  });
+
   it('ignores extra writer fields, and requires defaults for missing ones', () => {
     const short = record('R', { name: 'a', type: 'int' });
     const long = record('R', { name: 'a', type: 'int' }, { name: 'b', type: 'int' });

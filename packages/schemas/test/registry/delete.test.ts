@@ -97,6 +97,20 @@ test('a subject inherits settings from its context, then from the global context
   );
 });
 
+test('a config without a compatibility level keeps the inherited one', () => {
+  const ledger = new Ledger();
+  const { state } = ledger;
+  const levels = (): string[] => ['s', ':.c:s'].map((subject) => configFor(state, subject).compatibilityLevel);
+  ledger.write(setConfig(state, ':.__GLOBAL:', { compatibility: 'FULL' }));
+  for (const scope of ['s', null, ':.c:s', ':.c:']) ledger.write(setConfig(state, scope, { normalize: true }));
+  assert.deepEqual(levels(), ['FULL', 'FULL']);
+  ledger.write(setConfig(state, null, { compatibility: 'FORWARD' }));
+  assert.deepEqual(levels(), ['FORWARD', 'FULL']);
+  assert.equal(ownConfig(state, 's')?.compatibilityLevel, 'FORWARD');
+  assert.equal(setConfig(state, 's', { normalize: false }).result.compatibilityLevel, 'FORWARD');
+  assert.equal(setConfig(state, null, { compatibility: null }).result.compatibilityLevel, 'FULL');
+});
+
 test('a read-only subject rejects registration, deletion and config changes until its mode changes', () => {
   const ledger = new Ledger();
   const { state } = ledger;

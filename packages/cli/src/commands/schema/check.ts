@@ -17,8 +17,14 @@ export const command = defineCommand({
     const sent = await readSchema(args, context);
     const registry = await registryOf(context, args['schema-registry']);
     const { is_compatible: isCompatible, messages = [] } = await checkCompatibility(registry, sent, args);
+    const isNewSubject = isCompatible && !(await hasVersions(registry, args.subject));
+    if (isNewSubject) {
+      context.out.warn(
+        `subject ${args.subject} has no versions, so nothing was compared; see \`jackdaw schema list\` for the names`,
+      );
+    }
     await context.out.sheet({
-      data: { subject: args.subject, isCompatible, messages },
+      data: { subject: args.subject, isCompatible, isNewSubject, messages },
       name: String(isCompatible),
       lines: (paint) => [
         isCompatible ? paint('good', 'compatible') : paint('bad', 'not compatible'),
@@ -28,6 +34,16 @@ export const command = defineCommand({
     return isCompatible ? exitCodes.done : exitCodes.failed;
   },
 });
+
+async function hasVersions(registry: RegistryClient, subject: string): Promise<boolean> {
+  try {
+    await registry.request(`/subjects/${encodeURIComponent(subject)}/versions`);
+    return true;
+  } catch (error) {
+    if (error instanceof RegistryError && error.registryCode === 40401) return false;
+    throw error;
+  }
+}
 
 /** Runs the compatibility check. A subject without versions accepts any schema, but older registries report it as not found. */
 async function checkCompatibility(
