@@ -55,3 +55,18 @@ test('records with a known schema are decoded, and others are shown raw with the
   assert.deepEqual([decoded, unknown, text], [undefined, 'schema 99 is not registered, or you may not read it', undefined]);
   assert.match(truncated ?? '', /^the data does not match schema 1: ./);
 });
+
+test('a record is shown and matched as plain JSON, with a schema of its own topic or its origin', async () => {
+  const text = order({ name: 'day', type: ['null', { type: 'int', logicalType: 'date' }] });
+  const { id: schemaId } = await api.send<{ id: number }>('POST', '/subjects/days-value/versions', { text });
+  const json = '{"day":"2027-01-02"}';
+  const value = Buffer.from(dataCodecOf({ id: schemaId, type: 'AVRO', text, references: [] }).encode(JSON.parse(json)));
+  await cluster.createTopic('dead', { partitions: 1 });
+  await cluster.produce('dead', [{ value, headers: [{ key: '__dlq.errors.topic', value: 'days' }] }, { value }]);
+  const [deadLetter, other] = (await api.get<MessagePage>('/topics/dead/messages?from=start')).messages;
+  assert.deepEqual([deadLetter?.value?.data, other?.value?.data], [{ schemaId, json }, undefined]);
+  assert.match(other?.value?.decodeError ?? '', /not registered under the subject dead-value; .* jackdaw\.schema\.origin/);
+  const match = encodeURIComponent('json.day > time("2027-01-01")');
+  const found = await api.get<MessagePage>(`/topics/dead/messages?from=start&match=${match}`);
+  assert.deepEqual([found.messages.map(({ offset }) => offset), found.unevaluated?.count], [[0], 1]);
+});

@@ -48,7 +48,7 @@ for (const [format, { schema, value, wrong }] of Object.entries(values)) {
     assert.equal((rejected.json as { error_code: number }).error_code, 42203, rejected.text);
     assert.match(rejected.text, /id/);
     for await (const event of HttpClient.of(cluster, 2).events(`/topics/${format}/events?from=earliest`)) {
-      assert.deepEqual(event.data.value, JSON.parse(value));
+      assert.deepEqual(event.data.value, JSON.parse(value.replace('{"string":"a"}', '"a"')));
       break;
     }
   });
@@ -106,4 +106,25 @@ test('a consumer reads Avro', async () => {
   const { json } = await http.request('GET', '/consumers/g/instances/a/records?timeout=5000', { accept: typeOf('avro') });
   assert.deepEqual((json as { value: object }[]).at(-1)?.value ?? null, null);
   await http.request('DELETE', '/consumers/g/instances/a');
+});
+
+test('an event stream has plain JSON and only the topic’s schemas, and Confluent’s routes have neither', async () => {
+  await cluster.createTopic('fares', { partitions: 1 });
+  await cluster.createTopic('copies', { partitions: 1 });
+  const schema = { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 };
+  const body = JSON.stringify({ value_schema: JSON.stringify(schema), records: [{ value: '\u0004\u00e2' }, { value: '12.50' }] });
+  assert.equal((await http.request('POST', '/topics/fares', { body, type: typeOf('avro') })).status, 200);
+  const eventsOf = async (topic: string, count: number) => {
+    const events: Record<string, unknown>[] = [];
+    for await (const { data } of http.events(`/topics/${topic}/events?from=earliest`))
+      if (events.push({ ...data }) === count) break;
+    return events;
+  };
+  const [fare, violation] = await eventsOf('fares', 2);
+  assert.deepEqual([fare?.['value'], fare?.['value_warning'], violation?.['value']], [12.5, undefined, '12.50']);
+  assert.match(String(violation?.['value_warning']), /the stored bytes "12.50" is not a number/);
+  await cluster.produce('copies', [{ value: (await cluster.messages('fares', { count: 1 }))[0]?.value ?? null }]);
+  assert.match(String((await eventsOf('copies', 1))[0]?.['value_error']), /subject copies-value; .* jackdaw\.schema\.origin/);
+  const { text } = await http.request('GET', '/topics/copies/partitions/0/records?offset=0', { accept: typeOf('avro') });
+  assert.ok(text.includes('"value":"\\u0004\u00e2"'), text);
 });

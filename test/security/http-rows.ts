@@ -78,6 +78,16 @@ export const httpRows: Rows = {
     assert.equal(await errorOf('jackdaw.promoted.from', 'retention.ms'), 'TOPIC_AUTHORIZATION_FAILED');
   },
 
+  "Find the subjects whose schemas a topic's records use": async ({ red, admin, grant }) => {
+    const errorOf = async (...keys: readonly string[]): Promise<string | undefined> =>
+      (await describeConfigs(red.kafka, [{ type: 'topic', name: 'copied' }], { keys }))[0]?.error?.codeName;
+    assert.equal(await admin.createTopic('copied'), 'NONE');
+    assert.equal(await errorOf('jackdaw.schema.origin'), 'TOPIC_AUTHORIZATION_FAILED');
+    await grant(allow('red', 'DESCRIBE', 'TOPIC:copied'));
+    assert.equal(await errorOf('jackdaw.schema.origin', 'jackdaw.retry.to', 'confluent.value.subject.name.strategy'), undefined);
+    assert.equal(await errorOf('jackdaw.schema.origin', 'retention.ms'), 'TOPIC_AUTHORIZATION_FAILED');
+  },
+
   'Find the schema registry': async ({ red }) => {
     const errorOf = async (...keys: readonly string[]): Promise<string | undefined> =>
       (await describeConfigs(red.kafka, [{ type: 'broker', name: '1' }], { keys }))[0]?.error?.codeName;

@@ -23,9 +23,9 @@ async function schemaOfBlue({ blue }: Tenants, name: string) {
   return { schema, subject, id, guid, record, read: allow('red', 'READ', `TOPIC:blue.hidden-${name}`) };
 }
 
-/** Creates a topic as the user and produces one record to it. */
+/** Creates a topic as the user and produces one record to it. The topic accepts any schema, so that only the ACLs decide. */
 async function topicWith(user: User, topic: string, record: Uint8Array): Promise<void> {
-  assert.equal(await user.createTopic(topic), 'NONE');
+  assert.equal(await user.createTopic(topic, { 'jackdaw.schema.origin': '*' }), 'NONE');
   await user.produce(topic, record);
 }
 

@@ -84,8 +84,10 @@ export {
   type FramedRecord,
   type RecordPart,
   type SchemaFrame,
+  type SchemaName,
 } from './schema-frame.ts';
 export { csvErrorRowOf, csvHeader, csvRowOf, type RecordPosition } from './record-csv.ts';
+export { findRecordSchema, foreignSchemaText, type RecordSchema, type SchemaLookups } from './record-schema.ts';
 export { sleepUnlessAborted } from './sleep.ts';
 export { softwareVersion } from './software-version.ts';
 export { realTime } from './real-time.ts';

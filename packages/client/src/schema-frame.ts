@@ -5,15 +5,23 @@
  * The gateway, the console and the CLI all decode through this file. It does not load the schema parsers, so records without
  * a schema stay cheap.
  */
+import { utf8Decode } from '@jackdaw/base';
+import { invalidTopicName } from '@jackdaw/metadata';
 import type { RecordHeader } from './records.ts';
 
 export type RecordPart = 'key' | 'value';
 
-export interface SchemaFrame {
+/** What a reader needs to look up the schema of a key or value. */
+export interface SchemaName {
   /** A schema id, or a GUID. */
   readonly schema: number | string;
-  /** The topic's subject. Ids are unique only within a context, and the registry finds the context through this subject. */
-  readonly subject: string;
+  readonly topic: string;
+  readonly part: RecordPart;
+  /** The topics that the record's headers name as its source or its destination. */
+  readonly origins: readonly string[];
+}
+
+export interface SchemaFrame extends SchemaName {
   /** The serialized key or value. */
   readonly data: Uint8Array;
   /** The Protobuf message indexes that follow the schema in the header. Null if the schema id is a prefix of `data`. */
@@ -28,6 +36,16 @@ export interface FramedRecord {
 }
 
 const headerNames = { key: '__key_schema_id', value: '__value_schema_id' } as const;
+/** The target of a scheduled record, and the source of a dead letter from a broker, Connect, Streams and Spring. */
+const originHeaders: readonly string[] = [
+  'deliver-to',
+  '__dlq.errors.topic',
+  '__connect.errors.topic',
+  '__streams.errors.topic',
+  'kafka_dlt-original-topic',
+  'kafka_original-topic',
+];
+const maxTopicNameBytes = 249;
 const idMagic = 0;
 const guidMagic = 1;
 /** The sizes of a schema id and of a schema GUID in the wire format, each including the magic byte. */
@@ -41,7 +59,7 @@ export function schemaFrameOf(record: FramedRecord, part: RecordPart): SchemaFra
   if (data === null) return null;
   const header = record.headers.findLast(({ key }) => key === headerNames[part])?.value ?? null;
   const frameOf = (schema: number | string, headerIndexes: Uint8Array | null): SchemaFrame => {
-    return { schema, subject: `${record.topic}-${part}`, data, headerIndexes };
+    return { schema, topic: record.topic, part, origins: originsIn(record.headers), data, headerIndexes };
   };
   if (header?.[0] === guidMagic && header.length >= guidBytes) return frameOf(guidIn(header), header.subarray(guidBytes));
   if (header !== null && hasId(header)) return frameOf(idIn(header), header.subarray(idBytes));
@@ -49,8 +67,8 @@ export function schemaFrameOf(record: FramedRecord, part: RecordPart): SchemaFra
 }
 
 /** Identifies a frame's schema in a cache. */
-export function schemaKeyOf({ schema, subject }: Pick<SchemaFrame, 'schema' | 'subject'>): string {
-  return `${schema} ${subject}`;
+export function schemaKeyOf({ schema, topic, part, origins }: SchemaName): string {
+  return `${schema} ${origins.join(',')} ${topic}-${part}`;
 }
 
 /** Returns the data with the schema id as a prefix, which is the form that codecs read. */
@@ -63,6 +81,15 @@ export function withIdPrefix(
   prefix.writeInt32BE(id, 1);
   if (type !== 'PROTOBUF') return Buffer.concat([prefix, data]);
   return Buffer.concat([prefix, headerIndexes.length === 0 ? firstMessageIndexes : headerIndexes, data]);
+}
+
+function originsIn(headers: readonly RecordHeader[]): string[] {
+  if (headers.length === 0) return [];
+  return originHeaders.flatMap((name) => {
+    const value = headers.findLast(({ key }) => key === name)?.value ?? null;
+    const topic = value === null || value.length > maxTopicNameBytes ? '' : utf8Decode(value);
+    return topic !== '' && invalidTopicName(topic) === null ? [topic] : [];
+  });
 }
 
 function hasId(bytes: Uint8Array): boolean {

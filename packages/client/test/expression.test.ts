@@ -167,3 +167,34 @@ test('a bytes literal holds UTF-8, and an unsigned literal equals the same integ
   assert.equal(verdictOf(String.raw`value == b"é\xff"`, Uint8Array.of(0xc3, 0xa9, 0xff)), true);
   assert.equal(verdictOf('7u in json.tags && partition in [2u] && key == 42u'), true);
 });
+
+test('time() compares with ISO 8601 texts to the nanosecond, and with milliseconds', () => {
+  const value = '{"at":"2020-01-01T12:00:00.000001Z","day":"2020-01-01","ms":1577880000000,"note":"soon"}';
+  for (const source of [
+    'json.at < time("2021-01-01") && time("2019-12-31") <= json.at',
+    'json.at > time("2020-01-01T12:00Z") && json.at != time("2020-01-01T12:00Z")',
+    'json.at == time("2020-01-01T13:00:00.000001+01:00") && time(json.at) > time(json.day)',
+    'json.day == time("2020-01-01") && json.ms == time("2020-01-01T12:00Z") && json.ms < time(json.at)',
+    'int(time("1970-01-02")) == 86400000 && timestamp > time(json.at)',
+  ]) {
+    assert.equal(verdictOf(source, value), true, source);
+  }
+  assert.match(reasonOf('json.note < time("2021-01-01")', value), /soon/);
+  for (const source of ['json.day == 18262', 'json.at > 1577880000000'])
+    assert.match(reasonOf(source, value), /compare it with a time/);
+});
+
+test('a decimal compares with integers and fractions', () => {
+  assert.equal(verdictOf('json.a == 12 && json.a in [12] && json.b == 12.5 && json.b > 12', '{"a":12.00,"b":12.50}'), true);
+});
+
+test('a key or value that was decoded to a string is that string', () => {
+  const strings = { ...record, key: Buffer.from('"c\\"3"'), value: Buffer.from('"a"') };
+  const expression = compileExpression(`key == 'c"3' && keyJson == key && value == '"a"'`);
+  assert.equal(expression({ ...strings, isKeyDecoded: true }), true);
+  assert.equal(expression(strings), false);
+});
+
+test('a path through the type of a union’s branch has no result for a bare value', () => {
+  assert.equal(typeof verdictOf('json.email != null && json.email.string == "a"', '{"email":"a"}'), 'object');
+});

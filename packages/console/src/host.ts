@@ -10,6 +10,7 @@ import {
   type HealthSurvey,
   type RecordPart,
   type SchemaFrame,
+  type SchemaName,
 } from '@jackdaw/client';
 import type { Placement, PlacementBroker } from '@jackdaw/client/drain';
 import type { LoginSecrets, PendingLogin } from '@jackdaw/client/openid';
@@ -19,7 +20,7 @@ import type { Codecs } from '@jackdaw/protocol';
 import type { RestorePoints, SignOnError } from './contract.ts';
 import type { BrokerChart, BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
 import type { SeenEvents } from './timeline/cluster-event.ts';
-import type { RegisteredSchema, SchemaName } from './messages/scan-schemas.ts';
+import type { RegisteredSchema } from './messages/scan-schemas.ts';
 import type { ScannedPart, ScanRequest } from './messages/scan-request.ts';
 
 /** An ACL binding, with Kafka's numeric codes. */
@@ -254,7 +255,7 @@ export interface RestorePointsQuery {
 }
 
 export type DecodeResult =
-  | { readonly data: { readonly schemaId: number; readonly json: string } }
+  | { readonly data: { readonly schemaId: number; readonly json: string; readonly warning?: string } }
   | { readonly decodeError: string };
 
 /** The schema registry of this broker. */
@@ -265,7 +266,7 @@ export interface SchemaAccess {
     user: ConsoleUser,
     scope: RequestScope,
   ): Promise<{ readonly status: number; readonly text: string }>;
-  /** Returns null if the schema is not registered, or the user may not read it. */
+  /** Returns null if the schema is not registered for the record's topic, or the user may not read it. */
   schemaOf(name: SchemaName, user: ConsoleUser): Promise<RegisteredSchema | null>;
   /** Decodes a key or value to JSON. `readAtMs` is a time on the monotonic clock, taken after the record was fetched. */
   decode(frame: SchemaFrame, user: ConsoleUser, readAtMs: number): Promise<DecodeResult>;

@@ -40,6 +40,8 @@ export interface SchemaSource {
   versionOf(subject: string, version: number | 'latest', user: HttpUser): Promise<StoredSchema | null>;
   /** Returns the schema context that the topic's config names, if any. */
   contextOfTopic(topic: string): string | null;
+  /** Returns the result of `schemaOriginOf` for the topic's configs. */
+  originOfTopic(topic: string, part: 'key' | 'value'): string | null;
   /** Returns a counter that increases whenever an ACL changes. */
   aclVersion(): number;
   /**

@@ -14,7 +14,14 @@ test('a fallback or a miss is cached only until more records arrive, and an exac
   let [nowMs, lookups] = [0, 0];
   const schemaOf = (): Promise<StoredSchema | null> => Promise.resolve(results[lookups++] ?? null);
   const codecs = new SchemaCodecs({
-    schemas: { schemaOf, aclVersion: () => 0, contextOfTopic: () => null, versionOf: unused, idFor: unused },
+    schemas: {
+      schemaOf,
+      aclVersion: () => 0,
+      contextOfTopic: () => null,
+      versionOf: unused,
+      idFor: unused,
+      originOfTopic: unused,
+    },
     clock: { monotonicMs: () => nowMs++, wallMs: () => 0 },
     convertLarge: unused,
   }).forUser(user);
@@ -31,7 +38,14 @@ test('a cached schema is not used once its topic names another context', async (
   let context = '.a';
   const versionOf = (): Promise<StoredSchema> => Promise.resolve({ ...exact, subject: `:${context}:t-value` });
   const codecs = new SchemaCodecs({
-    schemas: { versionOf, aclVersion: () => 0, contextOfTopic: () => context, schemaOf: unused, idFor: unused },
+    schemas: {
+      versionOf,
+      aclVersion: () => 0,
+      contextOfTopic: () => context,
+      schemaOf: unused,
+      idFor: unused,
+      originOfTopic: unused,
+    },
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     convertLarge: unused,
   }).forUser(user);
@@ -44,7 +58,14 @@ test('an unavailable registry is reported as such, not as an internal error', as
   const unused = (): never => assert.fail('not part of this test');
   const versionOf = () => Promise.reject(new RegistryError(errorCodes.store, 'The topic _schemas is unavailable'));
   const codecs = new SchemaCodecs({
-    schemas: { versionOf, aclVersion: () => 0, contextOfTopic: () => null, schemaOf: unused, idFor: unused },
+    schemas: {
+      versionOf,
+      aclVersion: () => 0,
+      contextOfTopic: () => null,
+      schemaOf: unused,
+      idFor: unused,
+      originOfTopic: unused,
+    },
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     convertLarge: unused,
   }).forUser(user);

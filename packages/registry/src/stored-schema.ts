@@ -12,6 +12,7 @@ import {
   onlyInContexts,
   parseSubject,
   registryErrors,
+  subjectIn,
   versionWithId,
   writeRulesField,
   type RegistryState,
@@ -30,10 +31,12 @@ export interface Match {
    * subject could then change the lookup's result.
    */
   readonly isFallback: boolean;
+  /** True if nothing but its id or GUID connects the version with the requested subject, so it may be the wrong schema. */
+  readonly isForeign: boolean;
 }
 
 /** Throws a `ForbiddenError` unless the caller may read the schema and all its references. */
-export function storedSchemaOf(state: RegistryState, { version, isFallback }: Match, caller: Caller): StoredSchema {
+export function storedSchemaOf(state: RegistryState, { version, isFallback, isForeign }: Match, caller: Caller): StoredSchema {
   const { id, subject, version: number, content } = readableVersion(state, version, caller);
   expectReadableReferences(state, { subject, references: content.references }, caller);
   const references = state.schemas.flatten({ subject, type: content.type, references: content.references });
@@ -47,6 +50,7 @@ export function storedSchemaOf(state: RegistryState, { version, isFallback }: Ma
     subject,
     version: number,
     ...(isFallback && { isFallback }),
+    ...(isForeign && { isForeign }),
   };
 }
 
@@ -69,7 +73,7 @@ function targetOf(state: RegistryState, { subject }: LookupScope, caller: Caller
 
 export function matchId(state: RegistryState, id: number, { subject, topicContext }: LookupScope): Match | null {
   const version = versionWithId(state, id, subject) ?? (topicContext === null ? undefined : state.withId(topicContext, id)[0]);
-  return version === undefined ? null : { version, isFallback: isOtherSubject(version, subject) };
+  return version === undefined ? null : matchOf(state, version, subject);
 }
 
 /**
@@ -99,7 +103,9 @@ export function matchGuid(state: RegistryState, guid: string, scope: string, cal
   const elsewhere = (): SchemaVersion | null =>
     ownContext === defaultContext ? onlyInContexts(state, guid, name, ofSubject) : null;
   const version = (hasReferences ? (ofSubject(scope) ?? elsewhere()) : null) ?? ofAnySubject();
-  return version === null ? null : { version, isFallback: hasReferences && isOtherSubject(version, scope) };
+  if (version === null) return null;
+  // Without references, the GUID alone determines the schema.
+  return hasReferences ? matchOf(state, version, scope) : { version, isFallback: false, isForeign: false };
 }
 
 /** Chooses among the schemas that share a GUID: the subject's, or else one that the caller may read. */
@@ -127,9 +133,13 @@ export function matchVersion(state: RegistryState, subject: string, number: numb
   const name = inAnyContext(state, normalSubject(subject), (one) => (state.latest(one) === null ? null : one));
   if (name === null) return null;
   const version = number === 'latest' ? state.latest(name) : state.version(name, number);
-  return version === null || version.isDeleted ? null : { version, isFallback: isOtherSubject(version, subject) };
+  return version === null || version.isDeleted ? null : matchOf(state, version, subject);
 }
 
-function isOtherSubject(version: SchemaVersion, scope: string): boolean {
-  return parseSubject(scope).name !== '' && version.subject !== normalSubject(scope);
+function matchOf(state: RegistryState, version: SchemaVersion, scope: string): Match {
+  const { name } = parseSubject(scope);
+  const isFallback = name !== '' && version.subject !== normalSubject(scope);
+  const isAliasIn = (context: string): boolean => aliasTarget(state, subjectIn(context, name)) === version.subject;
+  const isForeign = isFallback && parseSubject(version.subject).name !== name && !state.sortedContexts.some(isAliasIn);
+  return { version, isFallback, isForeign };
 }

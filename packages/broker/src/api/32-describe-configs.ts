@@ -17,6 +17,7 @@ import {
   unsetReplicationFactor,
   type ApiError,
   type ConfigEntry,
+  schemaOriginKeys,
 } from '@jackdaw/metadata';
 import type { DescribedResource } from '@jackdaw/metadata';
 import { apis, ErrorCode, growsWithClusterKey, promotedFromKey } from '@jackdaw/protocol';
@@ -42,6 +43,12 @@ const knownTypes: ReadonlySet<number> = new Set(Object.values(configResourceType
 /** The broker configs with which a client finds the schema registry. Like the brokers' addresses, any client may read them. */
 const registryAddressKeys: ReadonlySet<string> = new Set(['schema.registry.port', 'schema.registry.security.protocol']);
 
+/**
+ * The topic configs that a client needs in order to interpret records: the origin of promoted dead letters, and the subjects of
+ * the topic's schemas. They hold only topic names, ids, offsets and class names.
+ */
+const readerKeys: ReadonlySet<string> = new Set([promotedFromKey, ...schemaOriginKeys]);
+
 /** An estimate of the configs that the response lists for one resource. */
 const configsPerResource = 40;
 
@@ -62,8 +69,8 @@ export const describeConfigsHandler = defineHandler({
 });
 
 /**
- * Like `configAccess`, except that a request for only the registry's address needs no ACL, and one for only a topic's
- * `jackdaw.promoted.from` needs DESCRIBE. That config holds topic ids and offsets, and every reader of dead letters needs it.
+ * Like `configAccess`, except that a request for only the registry's address needs no ACL, and one for only the topic configs
+ * in `readerKeys` needs DESCRIBE.
  */
 function describeAccess(): ElementRule<Resource> {
   const rule = configAccess('DESCRIBE_CONFIGS');
@@ -72,14 +79,16 @@ function describeAccess(): ElementRule<Resource> {
     ...rule,
     needs: [...rule.needs, describeTopic],
     requiredAccessOf: (resource, broker) => {
-      if (isPromotedFrom(resource)) return { need: describeTopic, name: resource.resourceName };
+      if (isForReaders(resource)) return { need: describeTopic, name: resource.resourceName };
       return isRegistryAddress(resource) ? null : rule.requiredAccessOf(resource, broker);
     },
   };
 }
 
-function isPromotedFrom({ resourceType, configurationKeys: keys }: Resource): boolean {
-  return resourceType === configResourceTypes.topic && keys?.length === 1 && keys[0] === promotedFromKey;
+function isForReaders({ resourceType, configurationKeys: keys }: Resource): boolean {
+  return (
+    resourceType === configResourceTypes.topic && keys !== null && keys.length > 0 && keys.every((key) => readerKeys.has(key))
+  );
 }
 
 function isRegistryAddress({ resourceType, configurationKeys: keys }: Resource): boolean {

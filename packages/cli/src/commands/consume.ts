@@ -42,7 +42,7 @@ import {
   terminalWriter,
   type RecordWriter,
 } from '../output/record-format.ts';
-import { registryOption } from '../schema/registry-client.ts';
+import { decoderOptions } from '../schema/decoder-options.ts';
 import { SchemaDecoder } from '../schema/schema-decoder.ts';
 
 export const command = defineCommand({
@@ -69,7 +69,7 @@ export const command = defineCommand({
         text('isolation-level', 'read_uncommitted (default) or read_committed; overrides isolation.level'),
       )
       .option('raw', flag('Print the stored bytes: do not decode schemas, or escape control characters on a terminal'))
-      .option('schema-registry', registryOption)
+      .options(decoderOptions)
       .option('formatter-property', { ...repeated('print.key=true, print.offset=true, key.separator=…'), alias: 'property' }),
   run: async (args, context) => {
     if (args.exit && args.group !== undefined)
@@ -100,7 +100,7 @@ export const command = defineCommand({
       }
       return args.group === undefined ? openPartitions(setup) : openGroup(setup, args.group);
     };
-    const decoder = new SchemaDecoder(context, args['schema-registry']);
+    const decoder = new SchemaDecoder(context, args);
     const findReplaced = args.exit ? await watchTopics(cluster, topics) : null;
     const stored = await (ranges === null ? open() : openRanges(setup, ranges));
     const source = args.raw && search === null && expression === null ? stored : decoder.source(stored);
@@ -113,7 +113,7 @@ export const command = defineCommand({
       matches: (record: ConsumedRecord) => {
         if (search === null && expression === null) return true;
         const shown = decoder.shown(record);
-        return (search?.matches(shown) ?? true) && (expression?.matches(shown) ?? true);
+        return (search?.matches(shown) ?? true) && (expression?.matches(shown, decoder.isJson) ?? true);
       },
     };
     const ends = source.ends ?? (args.exit ? await endOffsets(setup, source.partitions) : undefined);

@@ -16,6 +16,7 @@ import { eachLine, withoutByteOrderMark } from '../input/lines.ts';
 import { readerOptions, type ReaderOptions } from '../input/reader-options.ts';
 import { lineParser, parseHeader } from '../input/record-reader.ts';
 import { jsonText } from '../output/output.ts';
+import { avroEncodingOption } from '../schema/decoder-options.ts';
 import { registryOption } from '../schema/registry-client.ts';
 import { schemaArguments, schemaEncoder, type Encode } from '../schema/schema-encoder.ts';
 import { openSink, type ProduceSink } from '../produce-sink.ts';
@@ -63,6 +64,7 @@ export const command = defineCommand({
       .option('value-message', text('value-message', 'The Protobuf message of the values; default the first in the file'))
       .option('key-message', text('key-message', 'The Protobuf message of the keys'))
       .option('schema-type', text('schema-type', 'avro, json or protobuf, if the type cannot be inferred from the schema'))
+      .option('avro-json-encoding', avroEncodingOption)
       .option('schema-registry', registryOption)
       .option('reader-property', { ...repeated('parse.key=true, key.separator=…, null.marker=…'), alias: 'property' }),
   run: async (args, context) => {

@@ -31,8 +31,9 @@ export class ExpressionFilter {
     return this.#unevaluatedCount > 0;
   }
 
-  matches(record: ConsumedRecord): boolean {
-    const verdict = this.#expression(record);
+  /** `isDecoded` tells whether a key or value has been replaced by its JSON. */
+  matches(record: ConsumedRecord, isDecoded: (data: Uint8Array | null) => boolean): boolean {
+    const verdict = this.#expression({ ...record, isKeyDecoded: isDecoded(record.key), isValueDecoded: isDecoded(record.value) });
     if (typeof verdict === 'boolean') return verdict;
     if (this.#unevaluatedCount++ === 0) {
       const reason = escapeControlsInLines(verdict.reason);

@@ -16,6 +16,7 @@ export interface SchemaChoice {
   readonly type: string | undefined;
   /** The Protobuf message to encode. Defaults to the file's first. */
   readonly message?: string | undefined;
+  readonly usesAvroJsonEncoding?: boolean;
 }
 
 const types: ReadonlyMap<string, SchemaType> = new Map([
@@ -46,7 +47,8 @@ export async function codecFor(
   const problem = checkNoWriteRules(schema) ?? checkReadersFind(schema, found, { topic, part });
   if (problem !== null) throw new CommandError('SCHEMA', `${choice.option}: ${problem}`);
   try {
-    return dataCodecOf(choice.message === undefined ? schema : { ...schema, message: choice.message });
+    const { message, usesAvroJsonEncoding = false } = choice;
+    return dataCodecOf({ ...schema, usesAvroJsonEncoding, ...(message !== undefined && { message }) });
   } catch (error) {
     if (!(error instanceof Error) || error.name !== 'InvalidSchemaError') throw error;
     throw new CommandError('SCHEMA', `${choice.option}: ${error.message}`);

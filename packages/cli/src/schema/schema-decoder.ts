@@ -5,22 +5,29 @@
  * therefore printed as it is, and `isIncomplete` reports whether the user had reason to expect JSON.
  */
 import {
+  describeConfigs,
+  findRecordSchema,
   schemaFrameOf,
   schemaKeyOf,
   withIdPrefix,
   type ConsumedRecord,
   type RecordPart,
+  type RecordSchema,
   type SchemaFrame,
 } from '@jackdaw/client';
+import { anySchemaOrigin, schemaOriginKeys, schemaOriginOf } from '@jackdaw/metadata';
 import type { DataCodec, StoredSchema } from '@jackdaw/schemas';
 import type { Context } from '../command.ts';
 import type { RecordSource } from '../consume/record-source.ts';
+import type { DecoderArguments } from './decoder-options.ts';
 import { registryOf } from './registry-client.ts';
 import { StoredSchemas } from './stored-schemas.ts';
 
 type Lookup =
   | { readonly kind: 'found'; readonly schema: StoredSchema; readonly codec: DataCodec }
-  | { readonly kind: 'unknown' }
+  /** `hasSubject` tells whether the topic has other schemas, in which case the record should have had one of them. */
+  | { readonly kind: 'unknown' | 'foreign'; readonly hasSubject: boolean }
+  | { readonly kind: 'noRegistry' }
   | { readonly kind: 'failed'; readonly reason: string; readonly isUnreachable: boolean };
 
 type Decodable = Pick<ConsumedRecord, 'topic' | 'key' | 'value' | 'headers'>;
@@ -36,7 +43,14 @@ const maxJsonLength = 64 * 1024 * 1024;
 
 export class SchemaDecoder {
   readonly #context: Context;
+  /** The value of `--schema-registry`. */
   readonly #given: string | undefined;
+  readonly #isAnySchemaAllowed: boolean;
+  readonly #usesAvroJsonEncoding: boolean;
+  /** Facts about topics and subjects, which are the same for all the schema ids in their records. */
+  readonly #topicConfigs = new Map<string, ReadonlyMap<string, string>>();
+  readonly #hasSubject = new Map<string, boolean>();
+  #topicFactsExpireMs = 0;
   #schemas: Promise<StoredSchemas> | undefined;
   /** Keyed by `schemaKeyOf`. */
   readonly #lookups = new Map<string, { readonly lookup: Lookup; readonly expiresMs: number; readonly poll: number }>();
@@ -49,16 +63,18 @@ export class SchemaDecoder {
   /** Maps a key's or value's original bytes to its decoded JSON. */
   readonly #decoded = new WeakMap<Uint8Array, Uint8Array>();
   readonly #texts = new WeakSet<Uint8Array>();
-  #hasWarned = false;
+  /** Each kind of problem is reported once. */
+  readonly #warned = new Set<string>();
   #text: (value: unknown) => string = String;
 
-  /** `given` is the value of `--schema-registry`. */
-  constructor(context: Context, given: string | undefined) {
+  constructor(context: Context, args: DecoderArguments) {
     this.#context = context;
-    this.#given = given;
+    this.#given = args['schema-registry'];
+    this.#isAnySchemaAllowed = args['any-schema'];
+    this.#usesAvroJsonEncoding = args['avro-json-encoding'];
   }
 
-  /** Whether a value was left undecoded although `--schema-registry` was given, or because the registry was unreachable. */
+  /** Whether a value was left undecoded although the user had reason to expect JSON. */
   get isIncomplete(): boolean {
     return this.#isIncomplete;
   }
@@ -99,19 +115,28 @@ export class SchemaDecoder {
     const lookup = await this.#cachedLookup(frame);
     const problem = lookup.kind === 'found' ? this.#convert(frame, lookup) : problemOf(frame, lookup);
     if (problem === null) return;
-    const isExpected = this.#given !== undefined || (lookup.kind === 'failed' && lookup.isUnreachable);
+    const hasSubject = 'hasSubject' in lookup && lookup.hasSubject;
+    const isExpected = this.#given !== undefined || hasSubject || (lookup.kind === 'failed' && lookup.isUnreachable);
     // Only an undecodable value with a nonzero schema id makes the output incomplete. Keys are often plain numbers even if the
     // values have a schema, and the bytes of a small number look like schema id 0.
     if (isExpected && part === 'value' && frame.schema !== 0) {
       if (!this.#isIncomplete) this.#context.out.warn(`${problem}; use --schema-registry off to read the bytes without an error`);
       this.#isIncomplete = true;
-    } else if (lookup.kind !== 'unknown') this.#warn(problem);
+    } else if (lookup.kind === 'unknown') {
+      if (frame.schema !== 0 && (part === 'value' || hasSubject)) this.#warn(`${part} unknown`, problem);
+    } else if (lookup.kind !== 'noRegistry') this.#warn(`${part} ${lookup.kind}`, problem);
   }
 
   /** Returns the reason why the data cannot be decoded, or null on success. */
   #convert(frame: SchemaFrame, { schema, codec }: Found): string | null {
     try {
-      const text = Buffer.from(this.#text(codec.decode(withIdPrefix(frame, schema))));
+      const json = codec.decode(withIdPrefix(frame, schema), (violation) =>
+        this.#warn(
+          'violation',
+          `a ${frame.part} of topic ${frame.topic} violates its logical type, and is printed as stored: ${violation}`,
+        ),
+      );
+      const text = Buffer.from(this.#text(json));
       this.#decoded.set(frame.data, text);
       this.#texts.add(text);
       return null;
@@ -125,7 +150,8 @@ export class SchemaDecoder {
     const key = schemaKeyOf(frame);
     const cached = this.#lookups.get(key);
     const previous = cached?.lookup.kind === 'found' ? cached.lookup : null;
-    const isOutdated = previous?.schema.isFallback === true && cached?.poll !== this.#polls;
+    const isFallback = previous?.schema.isFallback === true || cached?.lookup.kind === 'foreign';
+    const isOutdated = isFallback && cached?.poll !== this.#polls;
     if (cached !== undefined && cached.expiresMs > performance.now() && !isOutdated) return cached.lookup;
     const lookup = await this.#lookUp(frame, previous).catch((error: unknown) =>
       previous === null || isOutdated ? this.#failure(error) : previous,
@@ -136,26 +162,57 @@ export class SchemaDecoder {
   }
 
   async #lookUp(frame: SchemaFrame, previous: Found | null): Promise<Lookup> {
-    const schema = await this.#fetchSchema(frame).catch((error: unknown) => {
+    const found = await this.#fetchSchema(frame).catch((error: unknown) => {
       // Retry once after a connection error. The broker that served the previous lookup may be gone while others are up.
       if (previous !== null && codeOf(error) === 'CANNOT_CONNECT') return this.#fetchSchema(frame);
       throw error;
     });
-    if (schema === null) return { kind: 'unknown' };
+    if (found.kind !== 'own') return { kind: found.kind, hasSubject: await this.#topicHasSubject(frame) };
+    const schema = { ...found.schema, usesAvroJsonEncoding: this.#usesAvroJsonEncoding };
     const { dataCodecOf, isSameSchema, limitedJsonText } = await import('@jackdaw/schemas');
     this.#text = (value) => limitedJsonText(value, 'full', maxJsonLength);
     const isUnchanged = previous?.schema.id === schema.id && isSameSchema(previous.schema, schema);
     return { kind: 'found', schema, codec: isUnchanged ? previous.codec : dataCodecOf(schema) };
   }
 
-  async #fetchSchema({ schema: id, subject }: SchemaFrame): Promise<StoredSchema | null> {
-    this.#schemas ??= registryOf(this.#context, this.#given).then((registry) => new StoredSchemas(registry));
-    const schemas = await this.#schemas;
-    return schemas.withId(id, subject).catch((error: unknown) => {
+  async #fetchSchema(frame: SchemaFrame): Promise<RecordSchema<StoredSchema>> {
+    if (this.#topicFactsExpireMs < performance.now()) {
+      this.#topicConfigs.clear();
+      this.#hasSubject.clear();
+      this.#topicFactsExpireMs = performance.now() + recheckMs;
+    }
+    const schemas = await this.#storedSchemas();
+    return findRecordSchema(frame, {
+      withId: (id, subject) => (this.#isAnySchemaAllowed ? schemas.withId(id, subject) : schemas.ofRecord(id, subject)),
+      originOf: (topic, part) => (this.#isAnySchemaAllowed ? anySchemaOrigin : this.#originOf(topic, part)),
+    }).catch((error: unknown) => {
       // Locate the registry again for the next lookup, because its broker may be gone.
       if (codeOf(error) === 'CANNOT_CONNECT') this.#schemas = undefined;
       throw error;
     });
+  }
+
+  #storedSchemas(): Promise<StoredSchemas> {
+    return (this.#schemas ??= registryOf(this.#context, this.#given).then((registry) => new StoredSchemas(registry)));
+  }
+
+  /** A topic that is gone, or whose configs the user may not read, has no origin. */
+  async #originOf(topic: string, part: RecordPart): Promise<string | null> {
+    let configs = this.#topicConfigs.get(topic);
+    if (configs === undefined) {
+      const options = { keys: schemaOriginKeys, mayBeDeleted: true };
+      const [described] = await describeConfigs(await this.#context.connect(), [{ type: 'topic', name: topic }], options);
+      configs = new Map(described?.entries.map(({ name, value }) => [name, value ?? '']));
+      this.#topicConfigs.set(topic, configs);
+    }
+    return schemaOriginOf(configs, part);
+  }
+
+  async #topicHasSubject({ topic, part }: SchemaFrame): Promise<boolean> {
+    const subject = `${topic}-${part}`;
+    const hasSubject = this.#hasSubject.get(subject) ?? (await (await this.#storedSchemas()).hasSubject(subject));
+    this.#hasSubject.set(subject, hasSubject);
+    return hasSubject;
   }
 
   /**
@@ -165,18 +222,22 @@ export class SchemaDecoder {
   #failure(error: unknown): Lookup {
     if (!(error instanceof Error) || this.#given !== undefined) throw error;
     const code = codeOf(error);
-    if (code === 'NO_SCHEMA_REGISTRY') return { kind: 'unknown' };
+    if (code === 'NO_SCHEMA_REGISTRY') return { kind: 'noRegistry' };
     return { kind: 'failed', reason: error.message, isUnreachable: code === 'CANNOT_CONNECT' || code.startsWith('REGISTRY_5') };
   }
 
-  #warn(text: string): void {
-    if (this.#hasWarned) return;
-    this.#hasWarned = true;
+  #warn(kind: string, text: string): void {
+    if (this.#warned.has(kind)) return;
+    this.#warned.add(kind);
     this.#context.out.warn(text);
   }
 }
 
-function problemOf({ schema }: SchemaFrame, lookup: Exclude<Lookup, { kind: 'found' }>): string {
+function problemOf({ schema, topic, part }: SchemaFrame, lookup: Exclude<Lookup, { kind: 'found' }>): string {
+  if (lookup.kind === 'foreign') {
+    const reason = `schema ${schema} is not registered under the subject ${topic}-${part}`;
+    return `showing records without decoding them: ${reason}; if it is the right schema, pass --any-schema`;
+  }
   const reason = lookup.kind === 'failed' ? lookup.reason : `the registry has no schema ${schema}`;
   return `showing records without decoding them: ${reason}`;
 }

@@ -17,6 +17,7 @@ export interface SchemaArguments {
   readonly 'value-schema': string | undefined;
   readonly 'key-message': string | undefined;
   readonly 'value-message': string | undefined;
+  readonly 'avro-json-encoding': boolean;
 }
 
 /** Fills in missing schema options from `--property`, like kafka-avro-console-producer. */
@@ -34,6 +35,7 @@ export function schemaArguments(args: SchemaArguments, properties: ReadonlyMap<s
     'value-schema': ofPart('value'),
     'key-message': args['key-message'],
     'value-message': args['value-message'],
+    'avro-json-encoding': args['avro-json-encoding'],
   };
 }
 
@@ -56,14 +58,18 @@ export type Encode = <T extends InputRecord>(record: T) => T;
 
 /** Returns the record encoder, or null if no schema was specified. */
 export async function schemaEncoder(context: Context, topic: string, args: SchemaArguments): Promise<Encode | null> {
+  const usesAvroJsonEncoding = args['avro-json-encoding'];
   const choices = (['key', 'value'] as const).map((part): SchemaChoice | null => {
     const text = args[`${part}-schema`];
     const message = args[`${part}-message`];
-    if (text !== undefined) return { option: `--${part}-schema`, text, type: args['schema-type'], message };
+    if (text !== undefined) return { option: `--${part}-schema`, text, type: args['schema-type'], message, usesAvroJsonEncoding };
     if (message !== undefined) throw new UsageError(`--${part}-message needs --${part}-schema`);
     return null;
   });
-  if (choices.every((choice) => choice === null)) return null;
+  if (choices.every((choice) => choice === null)) {
+    if (usesAvroJsonEncoding) throw new UsageError('--avro-json-encoding needs --key-schema or --value-schema');
+    return null;
+  }
   const schemas = new StoredSchemas(await registryOf(context, args['schema-registry']));
   const warn = (text: string): void => context.out.warn(text);
   const codecs: (DataCodec | null)[] = [];

@@ -50,12 +50,31 @@ export class StoredSchemas {
       // record name strategies register schemas under other subjects.
       const isConfined = subject !== '' && request.isWithoutContext !== true && /\/contexts\/[^/]+$/.test(this.#registry.url);
       const inContext = isConfined ? await this.withId(id, '', request) : null;
-      return inContext === null ? null : { ...inContext, isFallback: true };
+      return inContext === null ? null : { ...inContext, isFallback: true, ...(typeof id === 'number' && { isForeign: true }) };
     }
     if (found.resolved !== undefined || typeof id === 'number')
       return this.#resolve({ ...(typeof id === 'number' && { id }), subject, ...found }, request);
     const hasReferences = (found.references ?? []).length > 0;
     return this.#resolve(hasReferences ? { ...found, subject: await this.#subjectOfGuid(id, subject) } : found, request);
+  }
+
+  /** Like {@link withId}, but also sets `isForeign` if the registry is not Jackdaw's. */
+  async ofRecord(id: number | string, subject: string): Promise<StoredSchema | null> {
+    const schema = await this.withId(id, subject);
+    // Only a schema that a Jackdaw broker has resolved has a subject. A GUID identifies its schema by itself.
+    if (schema === null || schema.subject !== undefined || typeof id === 'string') return schema;
+    const { parseSubject } = await import('@jackdaw/schemas');
+    const path = `/schemas/ids/${id}/versions?deleted=true&subject=${encodeURIComponent(subject)}`;
+    const uses = (await this.#findOptional<readonly { readonly subject: string }[]>(path)) ?? [];
+    const isUsedBy = (name: string): boolean => uses.some((use) => parseSubject(use.subject).name === parseSubject(name).name);
+    if (isUsedBy(subject)) return schema;
+    const config = await this.#findOptional<{ readonly alias?: string | null }>(`/config/${encodeURIComponent(subject)}`);
+    return isUsedBy(config?.alias ?? subject) ? schema : { ...schema, isForeign: true };
+  }
+
+  /** Whether the subject has a version that the user may read. */
+  async hasSubject(subject: string): Promise<boolean> {
+    return (await this.#findOptional(`/subjects/${encodeURIComponent(subject)}/versions?useTopicContext=true`)) !== null;
   }
 
   /** Returns the subject's latest schema, or null if the subject does not exist. */
@@ -76,6 +95,16 @@ export class StoredSchemas {
       return await this.#registry.request<Result>(path, request);
     } catch (error) {
       if (error instanceof RegistryError && notFound.has(error.registryCode)) return null;
+      throw error;
+    }
+  }
+
+  /** Also returns null if the registry does not serve the path, or denies the request. */
+  async #findOptional<Result>(path: string): Promise<Result | null> {
+    try {
+      return await this.#registry.request<Result>(path);
+    } catch (error) {
+      if (error instanceof RegistryError && /^40[34]/.test(String(error.registryCode))) return null;
       throw error;
     }
   }

@@ -14,7 +14,7 @@ const order = {
   name: 'Order',
   fields: ['id', 'note'].map((name) => ({ name, type: name === 'id' ? 'long' : ['null', 'string'] })),
 };
-const line = '{"id":9007199254740993,"note":{"string":"é"}}';
+const line = '{"id":9007199254740993,"note":"é"}';
 let cluster: TestCluster;
 
 before(async () => {
@@ -49,7 +49,7 @@ test('Avro records are produced and consumed as JSON without losing 64-bit preci
   assert.equal(await consumed('orders'), `${line}\n${line}\n`);
   const [, record = ''] = (await consumed('orders', '-f', 'json')).split('\n');
   assert.ok(record.includes(`"key":"k","value":${line},`), record);
-  assert.equal(await consumed('orders', '--contains', '"string":"é"', '-n', '1'), `${line}\n`);
+  assert.equal(await consumed('orders', '--contains', '"note":"é"', '-n', '1'), `${line}\n`);
   const raw = await run(['consume', 'orders', '--from-beginning', '--exit', '-n', '1', '--schema-registry', 'off']);
   assert.ok(raw.stdout.startsWith('\0\0\0\0'), 'off: the bytes themselves');
 });
@@ -121,7 +121,9 @@ test('consume fails if it was given a registry and cannot decode a value', async
   const { code, stderr } = await run(['consume', 'unknown', '--from-beginning', '--exit', '--schema-registry', registry]);
   assert.match(stderr, /the registry has no schema 2313/);
   assert.equal(code, 1);
-  assert.equal((await consumed('unknown')).length, 7);
+  const found = await run(['consume', 'unknown', '--from-beginning', '--exit']);
+  assert.deepEqual([found.code, found.stdout.length], [0, 7]);
+  assert.match(found.stderr, /the registry has no schema 2313/);
 });
 
 test('a topic’s context selects its schemas for produce, validation and consume', async () => {
@@ -140,12 +142,12 @@ test('a topic’s context selects its schemas for produce, validation and consum
   );
 });
 
-test('a context in the registry URL decodes records whose subject is a record name', async () => {
+test('with --any-schema, a context in the registry URL decodes records whose subject is a record name', async () => {
   await cluster.createTopic('named');
   const registry = ['--schema-registry', `127.0.0.1:${cluster.broker(1).broker?.registryPort}/contexts/.named`];
   assert.equal((await run(['schema', 'register', 'shop.Flag', '-', '--type', 'avro', ...registry], '"boolean"')).code, 0);
   await cluster.produce('named', [{ value: Uint8Array.of(0, 0, 0, 0, 1, 1) }]);
-  assert.equal(await consumed('named', ...registry), 'true\n');
+  assert.equal(await consumed('named', ...registry, '--any-schema'), 'true\n');
 });
 
 test('produce reports schema options that cannot apply', async () => {

@@ -56,3 +56,16 @@ test('produce rejects a context’s schema if readers would find another one und
     /readers of topic t would find another schema under id 1/,
   );
 });
+
+test('with another registry, a schema is foreign unless the subject or its alias has it', async () => {
+  const responses = ['t', 'u', 'v'].flatMap((topic): [string, unknown][] => [
+    [`/schemas/ids/1?subject=${topic}-value&withReferences=true&useTopicContext=true`, { schema: '"long"' }],
+    [`/schemas/ids/1/versions?deleted=true&subject=${topic}-value`, [{ subject: ':.c:t-value', version: 1 }]],
+  ]);
+  const schemas = registryWith({ ...Object.fromEntries(responses), '/config/u-value': { alias: 't-value' } });
+  const found = await Promise.all(['t-value', 'u-value', 'v-value'].map((subject) => schemas.ofRecord(1, subject)));
+  assert.deepEqual(
+    found.map((schema) => schema?.isForeign),
+    [undefined, undefined, true],
+  );
+});

@@ -8,24 +8,24 @@
 import { parse, type ASTNode, type Environment } from '@marcbachmann/cel-js';
 import { UnsignedInt } from '@marcbachmann/cel-js/evaluator';
 
-const prefix = 'conforming_';
+export const conformingPrefix = 'conforming_';
 const replacedFunctions: readonly string[] = ['int', 'double', 'lowerAscii'];
 const intLimit = 2n ** 63n;
 
 export function registerConformingFunctions(environment: Environment): void {
-  environment.registerFunction(`${prefix}int(int): int`, (number: bigint) => number);
-  environment.registerFunction(`${prefix}int(double): int`, intOfDouble);
-  environment.registerFunction(`${prefix}int(string): int`, intOfString);
-  environment.registerFunction(`${prefix}double(double): double`, (number: number) => number);
-  environment.registerFunction(`${prefix}double(int): double`, (number: bigint) => Number(number));
-  environment.registerFunction(`${prefix}double(string): double`, doubleOfString);
-  environment.registerFunction(`string.${prefix}lowerAscii(): string`, lowerAscii);
+  environment.registerFunction(`${conformingPrefix}int(int): int`, (number: bigint) => number);
+  environment.registerFunction(`${conformingPrefix}int(double): int`, intOfDouble);
+  environment.registerFunction(`${conformingPrefix}int(string): int`, intOfString);
+  environment.registerFunction(`${conformingPrefix}double(double): double`, (number: number) => number);
+  environment.registerFunction(`${conformingPrefix}double(int): double`, (number: bigint) => Number(number));
+  environment.registerFunction(`${conformingPrefix}double(string): double`, doubleOfString);
+  environment.registerFunction(`string.${conformingPrefix}lowerAscii(): string`, lowerAscii);
 }
 
 /** Corrects one node. It must be called before the type check, which binds the functions. */
 export function makeConforming(node: ASTNode): void {
   if (node.op === 'call' || node.op === 'rcall') {
-    if (replacedFunctions.includes(node.args[0])) node.args[0] = prefix + node.args[0];
+    if (replacedFunctions.includes(node.args[0])) node.args[0] = conformingPrefix + node.args[0];
   } else if (node.op === 'value' && node.args instanceof UnsignedInt) {
     Object.assign(node, { args: node.args.value });
   } else if (node.op === 'value' && node.args instanceof Uint8Array) {
@@ -40,7 +40,7 @@ export function makeConforming(node: ASTNode): void {
 
 /** Restores the names that the user wrote in a message of the library. */
 export function withOriginalNames(message: string): string {
-  return message.replaceAll(prefix, '');
+  return message.replaceAll(conformingPrefix, '');
 }
 
 function intOfDouble(number: number): bigint {

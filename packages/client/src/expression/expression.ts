@@ -5,12 +5,13 @@
  * cost is not linear in the record's size. The library takes long to load, so this module is a separate export, and a broker
  * loads it only in its scanning thread.
  */
-import { errorMessageOf, limitTable, parseTimestamp } from '@jackdaw/base';
+import { errorMessageOf, limitTable } from '@jackdaw/base';
 import { Environment, EvaluationError, ParseError, type ParseResult } from '@marcbachmann/cel-js';
 import { registerConformingFunctions, withOriginalNames } from './conformance.ts';
 import { ExpressionError } from './expression-error.ts';
 import { registerNumericStrings } from './numeric-strings.ts';
 import { checkSubset } from './subset.ts';
+import { registerTimes } from './times.ts';
 import { RecordVariables, variableTypes, type ExpressionRecord } from './variables.ts';
 
 export { ExpressionError, type ExpressionRecord };
@@ -49,20 +50,14 @@ function parse(source: string): ParseResult {
   // Each expression gets its own cel-js environment, because an environment caches the types that it meets in records.
   const environment = new Environment({ homogeneousAggregateLiterals: false, limits: { maxDepth: maxExpressionDepth } });
   for (const [name, type] of variableTypes) environment.registerVariable(name, type);
-  environment.registerFunction('time(string): int', timeOf);
   registerNumericStrings(environment);
   registerConformingFunctions(environment);
+  registerTimes(environment);
   try {
     return environment.parse(source);
   } catch (error) {
     throw error instanceof ParseError ? syntaxErrorOf(source, error) : error;
   }
-}
-
-function timeOf(text: string): bigint {
-  const ms = parseTimestamp(text, { isUtcByDefault: true });
-  if (typeof ms === 'string') throw new RangeError(ms);
-  return BigInt(ms);
 }
 
 /** What users of SQL, JavaScript and jq are likely to type, and what to write instead. */

@@ -2,7 +2,7 @@
  * Lets an expression compare a number with a string that spells one. Keys and headers are always strings, and so are Protobuf's
  * 64-bit integers in JSON. In plain CEL, `key == 42` would be false for every record.
  */
-import { parseDecimal } from '@jackdaw/base';
+import { parseDecimal, parseTimestamp } from '@jackdaw/base';
 import { parse, type ASTNode, type Environment } from '@marcbachmann/cel-js';
 
 type CelNumber = bigint | number;
@@ -12,7 +12,7 @@ const maxNumberLength = 1_000;
 const numberPattern = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 
 /** JavaScript compares a bigint with a number by their exact values. */
-const orderings: ReadonlyMap<string, (a: CelNumber, b: CelNumber) => boolean> = new Map([
+export const orderings: ReadonlyMap<string, (a: CelNumber, b: CelNumber) => boolean> = new Map([
   ['<', (a, b) => a < b],
   ['<=', (a, b) => a <= b],
   ['>', (a: CelNumber, b: CelNumber) => a > b],
@@ -24,6 +24,7 @@ export function registerNumericStrings(environment: Environment): void {
     // Registering `string == number` is enough: cel-js derives `!=` and the swapped operands from it.
     environment.registerOperator(`string == ${type}`, (text: string, other: CelNumber) => {
       const number = numberIn(text);
+      if (number === null && isDate(text)) throw notANumber(text);
       // Test equality with `<`, because `===` is always false between a bigint and a number.
       return number !== null && !Number.isNaN(other) && !(number < other) && !(other < number);
     });
@@ -57,6 +58,16 @@ export function numberIn(text: string): CelNumber | null {
 
 function expectNumber(text: string): CelNumber {
   const number = numberIn(text);
-  if (number === null) throw new RangeError(`${JSON.stringify(text.slice(0, 40))} is not a number`);
+  if (number === null) throw notANumber(text);
   return number;
+}
+
+function notANumber(text: string): RangeError {
+  const remedy = isDate(text) ? '; compare it with a time, such as time("2026-01-31")' : '';
+  return new RangeError(`${JSON.stringify(text.slice(0, 40))} is not a number${remedy}`);
+}
+
+/** Comparing a date or a timestamp with a number is a mistake, which must not look like a record that does not match. */
+function isDate(text: string): boolean {
+  return text[4] === '-' && text[7] === '-' && typeof parseTimestamp(text, { isUtcByDefault: true }) === 'number';
 }

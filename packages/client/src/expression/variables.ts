@@ -5,7 +5,7 @@
  * an id.
  */
 import { isUtf8 } from 'node:buffer';
-import { limitTable } from '@jackdaw/base';
+import { JsonByte, limitTable } from '@jackdaw/base';
 import type { RecordHeader } from '../records.ts';
 import { schemaFrameOf, type RecordPart } from '../schema-frame.ts';
 import { parseJsonValue, type JsonValue } from './json-values.ts';
@@ -18,6 +18,9 @@ export interface ExpressionRecord {
   readonly timestamp: number;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
+  /** Whether the key has been replaced by its JSON. */
+  readonly isKeyDecoded?: boolean;
+  readonly isValueDecoded?: boolean;
   /** Null if the headers are too large to read. */
   readonly headers: readonly RecordHeader[] | null;
 }
@@ -67,11 +70,11 @@ export class RecordVariables {
   }
 
   get key(): Data {
-    return (this.#data.key ??= dataOf(this.#bytesOf('key')));
+    return (this.#data.key ??= this.#dataOf('key', this.#record.isKeyDecoded));
   }
 
   get value(): Data {
-    return (this.#data.value ??= dataOf(this.#bytesOf('value')));
+    return (this.#data.value ??= this.#dataOf('value', this.#record.isValueDecoded));
   }
 
   get json(): JsonValue {
@@ -87,6 +90,12 @@ export class RecordVariables {
     const { headers } = this.#record;
     if (headers === null) throw new RangeError('the record has too many headers, or they are too large');
     return (this.#headers ??= new Map(headers.map(({ key, value }) => [key, dataOf(value)])));
+  }
+
+  /** A decoded string is the text itself, so that `key == "c3"` holds whether or not the key has a schema. */
+  #dataOf(part: RecordPart, isDecoded = false): Data {
+    const bytes = this.#bytesOf(part);
+    return isDecoded && bytes?.[0] === JsonByte.quote ? (this.#jsonOf(part) as string) : dataOf(bytes);
   }
 
   #bytesOf(part: RecordPart): Uint8Array | null {

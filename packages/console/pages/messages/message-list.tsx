@@ -153,6 +153,7 @@ function Content({ title, value }: { title: string; value: Bytes | null }) {
       )}
       {view === 'text' && <pre class="content">{visible(value.text ?? '')}</pre>}
       {view === 'hex' && <pre class="content">{hexDump(value)}</pre>}
+      {value.data?.warning !== undefined && <p class="quiet">Warning: {visible(value.data.warning)}</p>}
       {value.decodeError !== undefined && <p class="quiet">Not decoded: {visible(value.decodeError)}</p>}
       {value.isCut === true && <p class="quiet">The value is truncated. Download the message to see all of it.</p>}
     </section>

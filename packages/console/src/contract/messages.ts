@@ -50,7 +50,12 @@ export interface Bytes {
   /** Set if the bytes are truncated. `download` returns them in full. */
   readonly isCut?: true;
   /** The decoded JSON, if the bytes were serialized with a schema from the cluster's registry. */
-  readonly data?: { readonly schemaId: number; readonly json: string };
+  readonly data?: {
+    readonly schemaId: number;
+    readonly json: string;
+    /** Set if a value violates its logical type, and is therefore shown as its underlying type. */
+    readonly warning?: string;
+  };
   /** Why `data` is missing, although the bytes or a header seem to name a schema. */
   readonly decodeError?: string;
 }

@@ -4,12 +4,12 @@
  * Each search runs one step at a time, only a few steps run concurrently, and users take turns. This bounds memory however many
  * users search, and an abandoned search stops after its current step.
  */
-import { fetchBatches, listOffsets, schemaKeyOf, type Cluster, type FetchedRange } from '@jackdaw/client';
+import { fetchBatches, listOffsets, schemaKeyOf, type Cluster, type FetchedRange, type SchemaName } from '@jackdaw/client';
 import { ApiError } from '@jackdaw/http';
 import { isBatchPrefix } from '@jackdaw/protocol';
 import type { ConsoleHost } from '../host.ts';
 import type { OffsetRange } from './positions.ts';
-import type { RegisteredSchema, SchemaName } from './scan-schemas.ts';
+import type { RegisteredSchema } from './scan-schemas.ts';
 import type { ScannedPart, ScanRequest } from './scan-request.ts';
 
 /** An offset range and the offset to fetch from in this step. For a tail, the range ends at Infinity. */

@@ -183,6 +183,8 @@ function verdictOf(reader: BatchReader, scan: Scan & { readonly part: ScanPart }
     timestamp: reader.timestamp,
     key: record.key,
     value: record.value,
+    isKeyDecoded: record.key !== stored.key,
+    isValueDecoded: record.value !== stored.value,
     headers: hasReadableHeaders(reader.cursor) ? record.headers : null,
   });
 }

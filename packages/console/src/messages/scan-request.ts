@@ -1,7 +1,8 @@
 /** The request and the result of a scan (`scan.ts`). They pass between the broker's main thread and its scanning thread. */
 import type { AbortedTransaction } from '@jackdaw/client';
 import type { WholeForm } from './record-forms.ts';
-import type { KnownSchemas, SchemaName } from './scan-schemas.ts';
+import type { SchemaName } from '@jackdaw/client';
+import type { KnownSchemas } from './scan-schemas.ts';
 import type { UnevaluatedOffsets } from './unevaluated.ts';
 
 export interface Filters {

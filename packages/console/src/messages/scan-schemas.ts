@@ -4,14 +4,19 @@
  * The scanning thread cannot reach the registry. It reports the schemas that it lacks, and `LogReader` looks them up as the
  * user and repeats the scan.
  */
-import { schemaFrameOf, schemaKeyOf, type FramedRecord, type RecordPart, type SchemaFrame } from '@jackdaw/client';
-
-export type SchemaName = Pick<SchemaFrame, 'schema' | 'subject'>;
+import {
+  schemaFrameOf,
+  schemaKeyOf,
+  type FramedRecord,
+  type RecordPart,
+  type SchemaFrame,
+  type SchemaName,
+} from '@jackdaw/client';
 
 /** A schema from the broker's registry, which the console only passes on. */
 export type RegisteredSchema = object;
 
-/** Schemas by `schemaKeyOf`. Null means that the schema is not registered, or that the user may not read it. */
+/** Schemas by `schemaKeyOf`. Null means that the schema is not registered for the topic, or that the user may not read it. */
 export type KnownSchemas = ReadonlyMap<string, RegisteredSchema | null>;
 
 /** Returns the data as JSON, or null if it does not match the schema. */
@@ -55,10 +60,11 @@ export class ScanSchemas {
     return null;
   }
 
-  #addMissing(key: string, { schema, subject }: SchemaName): void {
+  #addMissing(key: string, { schema, topic, part, origins }: SchemaName): void {
+    const subject = `${topic}-${part}`;
     const count = this.#counts.get(subject) ?? [...this.#known.keys()].filter((one) => one.endsWith(` ${subject}`)).length;
     const hasRoom = count < maxSchemasPerPart;
-    if (hasRoom) this.#missing.set(key, { schema, subject });
+    if (hasRoom) this.#missing.set(key, { schema, topic, part, origins });
     this.#counts.set(subject, hasRoom ? count + 1 : count);
   }
 }

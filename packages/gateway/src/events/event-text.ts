@@ -29,15 +29,18 @@ export async function eventText(record: ConsumedRecord, id: string, shown: Shown
   return `id: ${id}\ndata: {${parts.join(',')}}\n\n`;
 }
 
-/** Returns the JSON member for a key or a value, and one for its error if it is not in the format. */
+/** Returns the JSON member for a key or a value, and one for its error or warning if it has one. */
 export async function dataText(
   name: 'key' | 'value',
   record: ConsumedRecord,
   { format, shown: { slices, schemas } }: { readonly format: DataFormat; readonly shown: ShownFormats },
 ): Promise<string> {
   try {
-    const source = { what: `this ${name}`, record: 'this record', slices, schemas };
-    return `"${name}":${await decodeData(format, record, name, source)}`;
+    let warning = '';
+    const onViolation = (violation: string): void => void (warning = `,"${name}_warning":${JSON.stringify(violation)}`);
+    const source = { what: `this ${name}`, record: 'this record', slices, schemas, isConfluentRoute: false, onViolation };
+    const json = await decodeData(format, record, name, source);
+    return `"${name}":${json}${warning}`;
   } catch (error) {
     const isTooExpensive = error instanceof ApiError && error.code === 'CONVERSION_FAILED';
     if (!(error instanceof RestError) && !isTooExpensive) throw error;

@@ -35,6 +35,8 @@ export interface Converted {
   readonly problem: string;
   /** True if the error is in the schema rather than in the data. */
   readonly isOfSchema: boolean;
+  /** Set if a value that was read violates its logical type, and is therefore shown as its underlying type. */
+  readonly violation?: string;
 }
 
 const maxCodecs = 200;
@@ -68,11 +70,9 @@ export class DataConverter {
     try {
       const codec = this.#codecOf(schema);
       if (to === 'name') return { bytes: Buffer.from(recordNameOf(codec)), problem: '', isOfSchema: false };
-      const converted =
-        to === 'write'
-          ? codec.encode(parseExactJson(jsonTextOf(bytes)))
-          : Buffer.from(limitedJsonText(codec.decode(bytes), effort));
-      if (to === 'write') expectReadable(codec, converted, effort);
+      if (to === 'read') return readJson(codec, bytes, effort);
+      const converted = codec.encode(parseExactJson(jsonTextOf(bytes)));
+      expectReadable(codec, converted, effort);
       return { bytes: converted, problem: '', isOfSchema: false };
     } catch (error) {
       if (error instanceof NotQuickError) return null;
@@ -85,7 +85,7 @@ export class DataConverter {
     // Compare the schema's text as well as its id before using a cached codec. Ids are not unique: each context has its own, and
     // an import can reuse one.
     const length = schemaLengthOf(schema);
-    const key = `${schema.type} ${schema.id} ${length} ${schema.message ?? ''}`;
+    const key = `${schema.type} ${schema.id} ${length} ${schema.usesAvroJsonEncoding === true} ${schema.message ?? ''}`;
     const cached = this.#codecs.get(key);
     const isCached = cached !== undefined && hasSameTexts(cached.schema, schema);
     const entry = { codec: isCached ? cached.codec : dataCodecOf(schema, this.#effort), schema, length };
@@ -99,6 +99,13 @@ export class DataConverter {
     }
     return entry.codec;
   }
+}
+
+function readJson(codec: DataCodec, record: Uint8Array, effort: Effort): Converted {
+  let violation: string | undefined;
+  const json = codec.decode(record, (text) => (violation = shortened(text)));
+  const bytes = Buffer.from(limitedJsonText(json, effort));
+  return { bytes, problem: '', isOfSchema: false, ...(violation !== undefined && { violation }) };
 }
 
 function jsonTextOf(bytes: Uint8Array): string {

@@ -2,8 +2,15 @@
  * The key and value formats, and their representation in JSON.
  */
 import type { Slices } from '@jackdaw/base';
-import { schemaFrameOf, withIdPrefix, type FramedRecord, type RecordPart, type SchemaFrame } from '@jackdaw/client';
-import type { SchemaType } from '@jackdaw/schemas';
+import {
+  foreignSchemaText,
+  schemaFrameOf,
+  withIdPrefix,
+  type FramedRecord,
+  type RecordPart,
+  type SchemaFrame,
+} from '@jackdaw/client';
+import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { base64Of, bufferOf, compactJson, utf8Text } from '../json/json-text.ts';
 import { textOf } from './data-conversion.ts';
@@ -30,6 +37,10 @@ export interface DataSource {
   readonly record: string;
   readonly slices: Slices;
   readonly schemas: SchemaCodecs;
+  /** Confluent's routes decode with any schema that has the record's id, and return Avro's JSON encoding. */
+  readonly isConfluentRoute: boolean;
+  /** Called if a value violates its logical type, and is therefore returned as its underlying type. */
+  readonly onViolation?: (violation: string) => void;
 }
 
 /** Returns the data as compact JSON, or throws if it is not in the given format. `json` also accepts data with a schema. */
@@ -59,12 +70,25 @@ export async function decodeData(
   throw otherFormat(what, format === 'json' ? 'not JSON' : 'data without a schema');
 }
 
-async function dataWithSchema(frame: SchemaFrame, { what, schemas }: DataSource): Promise<string> {
-  const { schema: id, subject } = frame;
-  const schema = await schemas.withId(id, subject);
-  if (schema === null) throw otherFormat(what, `data with the unregistered schema id ${id}`);
-  const toError = (problem: string): RestError => otherFormat(what, `not valid for its schema ${id} (${problem})`);
-  return textOf(await schemas.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) }, toError));
+async function dataWithSchema(frame: SchemaFrame, source: DataSource): Promise<string> {
+  const { what, schemas, onViolation } = source;
+  const schema = await schemaOf(frame, source);
+  if (schema === null) throw otherFormat(what, `data with the unregistered schema id ${frame.schema}`);
+  const toError = (problem: string): RestError => otherFormat(what, `not valid for its schema ${frame.schema} (${problem})`);
+  const { bytes, violation } = await schemas.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) }, toError);
+  if (violation !== undefined) onViolation?.(violation);
+  return textOf(bytes);
+}
+
+async function schemaOf(frame: SchemaFrame, { what, schemas, isConfluentRoute }: DataSource): Promise<StoredSchema | null> {
+  if (isConfluentRoute) {
+    const schema = await schemas.withId(frame.schema, `${frame.topic}-${frame.part}`);
+    return schema === null ? null : { ...schema, usesAvroJsonEncoding: true };
+  }
+  const found = await schemas.ofRecord(frame);
+  if (found.kind === 'foreign')
+    throw new RestError(restCodes.jsonConversion, `${what} is not decoded: ${foreignSchemaText(frame)}`);
+  return found.kind === 'own' ? found.schema : null;
 }
 
 function otherFormat(what: string, is: string): RestError {

@@ -30,12 +30,15 @@ async function plainBytes(format: PlainFormat, value: Buffer, slices: Slices): P
   throw new RestError(restCodes.badRequest, `invalid JSON: ${value.toString('utf8', 0, 60)}`);
 }
 
-export function schemaWriter(schema: StoredSchema, schemas: SchemaCodecs): DataWriter {
+/** Only Confluent's routes write with a schema, so Avro data is in Avro's JSON encoding. */
+export function schemaWriter(stored: StoredSchema, schemas: SchemaCodecs): DataWriter {
+  const schema = { ...stored, usesAvroJsonEncoding: true };
   const toError = (problem: string): RestError =>
     new RestError(restCodes.jsonConversion, `Conversion of JSON to Object failed: ${problem}`);
   return {
     schema,
-    write: async (value) => (isNull(value) ? null : schemas.convert({ schema, to: 'write', bytes: value }, toError)),
+    write: async (value) =>
+      isNull(value) ? null : (await schemas.convert({ schema, to: 'write', bytes: value }, toError)).bytes,
   };
 }
 

@@ -65,7 +65,7 @@ async function rowOf(
 ): Promise<string> {
   const { topic, partition, offset } = record;
   const location = `of ${topic}-${partition} at offset ${offset}`;
-  const source = { record: `the record ${location}`, slices, schemas };
+  const source = { record: `the record ${location}`, slices, schemas, isConfluentRoute: true };
   const keyText = await decodeData(format, record, 'key', { what: `the key ${location}`, ...source });
   const valueText = await decodeData(format, record, 'value', { what: `the value ${location}`, ...source });
   return `{"topic":${JSON.stringify(topic)},"key":${keyText},"value":${valueText},"partition":${partition},"offset":${offset}}`;

@@ -7,7 +7,7 @@
  */
 import { createHash } from 'node:crypto';
 import { expectDefined, LruMap } from '@jackdaw/base';
-import type { RecordPart } from '@jackdaw/client';
+import { findRecordSchema, type RecordPart, type RecordSchema, type SchemaName } from '@jackdaw/client';
 import { ApiError, ownerOf, principalKey, unavailable, type HttpUser } from '@jackdaw/http';
 import {
   checkNoWriteRules,
@@ -22,7 +22,7 @@ import {
 } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
-import { DataConverter, textOf, type ConversionTask } from './data-conversion.ts';
+import { DataConverter, textOf, type ConversionTask, type Converted } from './data-conversion.ts';
 
 /** A schema to register under the subject if it is not registered yet. */
 export interface SchemaText {
@@ -105,6 +105,14 @@ export class SchemaCodecs {
     );
   }
 
+  /** Finds the schema of a stored key or value, and whether it belongs to the record's topic. */
+  ofRecord(name: SchemaName): Promise<RecordSchema<StoredSchema>> {
+    return findRecordSchema(name, {
+      withId: (id, subject) => this.withId(id, subject),
+      originOf: (topic, part) => this.#host.schemas.originOfTopic(topic, part),
+    });
+  }
+
   async withText({ subject, type, text }: SchemaText): Promise<StoredSchema> {
     const { schemas, clock } = this.#host;
     const schema = await this.#lookUp(`text ${type} ${keyOf(text)} ${this.#subjectKey(subject)}`, async (user) => {
@@ -145,7 +153,8 @@ export class SchemaCodecs {
 
   /** Returns the name that RecordNameStrategy uses as the subject. */
   async recordNameOf(schema: StoredSchema): Promise<string> {
-    return textOf(await this.convert({ schema, to: 'name', bytes: new Uint8Array(0) }, invalidSchema, invalidSchema));
+    const { bytes } = await this.convert({ schema, to: 'name', bytes: new Uint8Array(0) }, invalidSchema, invalidSchema);
+    return textOf(bytes);
   }
 
   /**
@@ -156,13 +165,14 @@ export class SchemaCodecs {
     task: ConversionTask,
     toError: (problem: string) => Error,
     toSchemaError = (problem: string): Error => invalidSchema(`${task.schema.id}: ${problem}`),
-  ): Promise<Uint8Array> {
+  ): Promise<Converted & { readonly bytes: Uint8Array }> {
     const rulesProblem = task.to === 'write' ? checkNoWriteRules(task.schema) : null;
     if (rulesProblem !== null) throw toSchemaError(rulesProblem);
     const { converter } = this.#shared;
     const owner = ownerOf(expectDefined(this.#user, 'data is converted through forUser'));
-    const { bytes, problem, isOfSchema } = converter.convert(task) ?? (await this.#host.convertLarge(task, owner));
-    if (bytes !== null) return bytes;
+    const converted = converter.convert(task) ?? (await this.#host.convertLarge(task, owner));
+    const { bytes, problem, isOfSchema } = converted;
+    if (bytes !== null) return { ...converted, bytes };
     throw isOfSchema ? toSchemaError(problem) : toError(problem);
   }
 

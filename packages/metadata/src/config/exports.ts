@@ -71,6 +71,7 @@ export {
   type TopicConfig,
 } from './topic-config.ts';
 export { schemaContextKey, schemaContextOf } from './schema-context.ts';
+export { anySchemaOrigin, schemaOriginKey, schemaOriginKeys, schemaOriginOf } from './schema-origin.ts';
 export { topicConfigKeys } from './topic-keys.ts';
 export {
   validateClientMetricsConfig,

@@ -13,6 +13,7 @@ import { protectionKeys } from './protection-keys.ts';
 import { restoreKeys } from './restore-keys.ts';
 import { scheduleTopicKeys } from './schedule-keys.ts';
 import { checkSchemaContext, schemaContextKey } from './schema-context.ts';
+import { checkSchemaOrigin, schemaOriginKey } from './schema-origin.ts';
 import { auditKeys } from './audit-keys.ts';
 import { queueKeys, queueRevisionKeys } from './queue-keys.ts';
 
@@ -31,6 +32,7 @@ const synonyms: ReadonlyMap<string, readonly ConfigSynonym[]> = new Map([
   ['confluent.key.schema.validation', []],
   ['confluent.key.subject.name.strategy', []],
   [schemaContextKey, []],
+  [schemaOriginKey, []],
   ['confluent.value.schema.validation', []],
   ['confluent.value.subject.name.strategy', []],
   ['delete.retention.ms', same('log.cleaner.delete.retention.ms')],
@@ -80,6 +82,7 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
     { text: "be '*' or a list of partition:broker pairs", check: (value: ConfigValue) => checkThrottledReplicas(value) },
   ],
   ['schema-context', { text: 'be default, or a context such as .sales', check: checkSchemaContext }],
+  ['schema-origin', { text: 'be the name of a topic, or *', check: checkSchemaOrigin }],
 ]);
 
 const honoured = `
@@ -168,7 +171,7 @@ remote.storage.enable boolean false - cluster medium
 const strategies = 'io.confluent.kafka.serializers.subject.';
 const strategyRule = `{${['Topic', 'Record', 'TopicRecord'].map((kind) => `${strategies}${kind}NameStrategy`).join(',')}}`;
 
-/** Confluent-specific configs. Kafka does not have them, so DescribeConfigs lists them only if they are set. */
+/** The configs for schemas. Kafka does not have them, so DescribeConfigs lists them only if they are set. */
 const schemas = `
 confluent.key.schema.validation boolean false - cluster medium
   Whether to reject records (INVALID_RECORD) whose key does not reference a schema registered for the topic.
@@ -182,6 +185,9 @@ confluent.value.schema.validation boolean false - cluster medium
   accepted.
 confluent.value.subject.name.strategy string ${strategies}TopicNameStrategy ${strategyRule} cluster medium
   Determines the topic's subjects for confluent.value.schema.validation. The default subject is TOPIC-value.
+${schemaOriginKey} string '' @schema-origin cluster low
+  The topic that this topic's records came from. The CLI, the console and event streams also decode them with that topic's
+  schemas. With *, they use the schemas of all subjects.
 `;
 
 const accepted = `

@@ -173,7 +173,7 @@ function readVersion(state: RegistryState, call: Call): SchemaVersion {
 function describeOne(state: RegistryState, call: Call): object {
   const version = readVersion(state, call);
   const isFallback = version.subject !== subjectOf(call);
-  return { ...describeFormatted(state, call, version), ...resolvedField(state, call, { version, isFallback }) };
+  return { ...describeFormatted(state, call, version), ...resolvedField(state, call, { version, isFallback, isForeign: false }) };
 }
 
 function describeFormatted(state: RegistryState, call: Call, version: SchemaVersion): object {

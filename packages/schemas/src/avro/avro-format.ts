@@ -4,7 +4,7 @@
  * New schemas must satisfy all of Avro's rules. Stored schemas may predate some of them, so the lenient variant accepts names
  * with non-ASCII letters and invalid defaults.
  */
-import { labelOf } from '../data/avro-encode.ts';
+import { labelOf } from '../data/avro-unions.ts';
 import { differOnlyIn } from '../documentation.ts';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';

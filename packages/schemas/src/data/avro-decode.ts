@@ -1,15 +1,17 @@
 /**
- * Converts data from Avro's binary encoding to its JSON encoding, the reverse of `avro-encode.ts`.
+ * Converts data from Avro's binary encoding to JSON, the reverse of `avro-encode.ts`.
  *
  * The input may be corrupt or malicious: a few bytes can encode deep nesting, or huge arrays of values that take no bytes.
  */
 import { limitTable } from '@jackdaw/base';
 import type { AvroSchema, RecordType, Union } from '../avro/schema.ts';
-import { labelOf } from './avro-encode.ts';
+import { logicalFormOf, type Underlying } from './avro-logical.ts';
+import { bareBranchOf, labelOf } from './avro-unions.ts';
 import { ByteReader } from './byte-reader.ts';
+import type { AvroOptions, OnViolation } from './data-form.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
 import { maxLevels } from './exact-json.ts';
-import { InvalidDataError, pathText } from './invalid-data-error.ts';
+import { excerptOf, InvalidDataError, pathText } from './invalid-data-error.ts';
 import { doubleJson, floatJson } from './json-number.ts';
 
 /** The base limit on decoded values per record. Each byte of the record raises it by `maxValuesPerByte`. */
@@ -25,23 +27,28 @@ const maxQuickValues = 10_000;
 const maxDecodedNamesLength = 1024 * 1024;
 const maxNamesLengthPerByte = 1_000;
 
-export function decodeAvro(schema: AvroSchema, bytes: Uint8Array, effort: Effort): unknown {
-  const decoder = new Decoder(bytes, effort);
-  return schema.type === 'bytes' ? latinText(bytes) : decoder.read(schema);
+export function decodeAvro(schema: AvroSchema, bytes: Uint8Array, options: AvroOptions, onViolation?: OnViolation): unknown {
+  const decoder = new AvroDecoder(bytes, options, onViolation);
+  // Confluent's serializers leave out the length if the whole schema is `bytes`.
+  return schema.type === 'bytes' ? decoder.jsonOf(schema, bytes) : decoder.read(schema);
 }
 
-class Decoder {
+export class AvroDecoder {
   readonly #in: ByteReader;
   readonly #path: (string | number)[] = [];
   readonly #effort: Effort;
   readonly #maxValues: number;
   readonly #maxNamesLength: number;
+  readonly #isPlain: boolean;
+  #onViolation: OnViolation | undefined;
   #values = 0;
   #namesLength = 0;
 
-  constructor(bytes: Uint8Array, effort: Effort) {
+  constructor(bytes: Uint8Array, { effort, isPlain }: AvroOptions, onViolation: OnViolation | undefined) {
     this.#in = new ByteReader(bytes);
     this.#effort = effort;
+    this.#isPlain = isPlain;
+    this.#onViolation = onViolation;
     this.#maxNamesLength = maxDecodedNamesLength + maxNamesLengthPerByte * bytes.length;
     this.#maxValues = effort === 'quick' ? maxQuickValues : Math.min(maxAvroValues, maxValues + maxValuesPerByte * bytes.length);
   }
@@ -59,6 +66,19 @@ class Decoder {
     }
   }
 
+  /** Converts a value of a type that may have a logical type. A value that violates it is shown as its underlying type. */
+  jsonOf(schema: AvroSchema, stored: Underlying): unknown {
+    const form = this.#isPlain ? logicalFormOf(schema) : null;
+    const logical = form?.toJson(stored) ?? null;
+    if (logical !== null) return logical;
+    const json = typeof stored === 'object' ? latinText(stored) : stored;
+    if (form !== null) {
+      this.#onViolation?.(`${pathText(this.#path)}: the stored ${schema.type} ${excerptOf(json)} is not ${form.expected}`);
+      this.#onViolation = undefined;
+    }
+    return json;
+  }
+
   #value(schema: AvroSchema): unknown {
     if (++this.#values > this.#maxValues) {
       if (this.#effort === 'quick') throw new NotQuickError();
@@ -70,19 +90,19 @@ class Decoder {
       case 'boolean':
         return this.#boolean();
       case 'int':
-        return this.#int();
+        return this.jsonOf(schema, this.#int());
       case 'long':
-        return this.#in.long();
+        return this.jsonOf(schema, this.#in.long());
       case 'float':
         return floatJson(this.#in.float());
       case 'double':
         return doubleJson(this.#in.double());
       case 'bytes':
-        return latinText(this.#in.sized());
+        return this.jsonOf(schema, this.#in.sized());
       case 'string':
-        return this.#in.text();
+        return this.jsonOf(schema, this.#in.text());
       case 'fixed':
-        return latinText(this.#in.raw(schema.size));
+        return this.jsonOf(schema, this.#in.raw(schema.size));
       case 'enum':
         return oneOf(schema.symbols, this.#int());
       case 'array': {
@@ -116,12 +136,22 @@ class Decoder {
         `the data has more than ${this.#maxNamesLength} characters of field names, the limit for its size`,
       );
     }
-    return Object.fromEntries(fields.map(({ name, schema }) => [name, this.#at(name, schema)]));
+    const record: Record<string, unknown> = {};
+    for (const { name, schema } of fields) {
+      const value = this.#at(name, schema);
+      // Assigning to `__proto__` would replace the object's prototype.
+      if (name === '__proto__') Object.defineProperty(record, name, { value, enumerable: true });
+      else record[name] = value;
+    }
+    return record;
   }
 
-  #union({ branches }: Union): unknown {
-    const branch = oneOf(branches, this.#int());
-    return branch.type === 'null' ? null : { [labelOf(branch)]: this.#value(branch) };
+  #union(union: Union): unknown {
+    const index = this.#int();
+    const branch = oneOf(union.branches, index);
+    if (branch.type === 'null') return null;
+    const value = this.#value(branch);
+    return this.#isPlain && bareBranchOf(union, value) === index ? value : { [labelOf(branch)]: value };
   }
 
   #boolean(): boolean {

@@ -1,29 +1,34 @@
 /**
- * Converts data from Avro's JSON encoding to its binary encoding. As with Confluent's console producer, a union value names its
- * type, as in `{"string": "x"}`, and bytes are ISO 8859-1 strings.
+ * Converts JSON to Avro's binary encoding. Bytes are ISO 8859-1 strings in both JSON forms.
  *
  * It uses the parser in `../avro`, so it supports every schema that the registry accepts. The avsc library rejects some schemas
  * that Java allows, and rounds integers above 2^53.
  */
-import type { AvroSchema, RecordType, Union } from '../avro/schema.ts';
+import { limitTable } from '@jackdaw/base';
+import { Budget, BudgetExceededError } from '../avro/budget.ts';
+import type { AvroSchema, Field, RecordType, Union } from '../avro/schema.ts';
+import { AvroDecoder } from './avro-decode.ts';
+import { defaultJsonOf } from './avro-defaults.ts';
+import { logicalFormOf, type LogicalForm, type Underlying } from './avro-logical.ts';
+import { bareBranchOf, labelOf, wrappedBranchOf } from './avro-unions.ts';
 import { ByteWriter } from './byte-writer.ts';
+import type { AvroOptions } from './data-form.ts';
+import { NotQuickError, type Effort } from './data-limits.ts';
 import { maxLevels } from './exact-json.ts';
-import { hasLoneSurrogate } from './exact-text.ts';
 import { excerptOf, InvalidDataError, pathText } from './invalid-data-error.ts';
 import { doubleOf, floatOf, integerOf, isJsonNumber, isJsonObject, nonFiniteOf } from './json-number.ts';
 
-export function encodeAvro(schema: AvroSchema, json: unknown): Uint8Array {
-  const encoder = new Encoder();
+export function encodeAvro(schema: AvroSchema, json: unknown, options: AvroOptions): Uint8Array {
+  const encoder = new Encoder(options);
   // Confluent's serializers leave out the length if the whole schema is `bytes`.
-  if (schema.type === 'bytes') return encoder.latin(json);
+  if (schema.type === 'bytes') return encoder.bytes(schema, json);
   encoder.write(schema, json);
   return encoder.out.written();
 }
 
-/** Returns the key that identifies a union branch in Avro's JSON encoding. */
-export function labelOf(branch: AvroSchema): string {
-  return 'name' in branch ? branch.name.full : branch.type;
-}
+/** Limits the work of filling in one record's defaults, at about one step per value and byte. `{}` can expand to any size. */
+const maxDefaultSteps: Readonly<Record<Effort, number>> = { quick: 10_000, full: limitTable.httpDataBytes.value };
+const encodedDefaults = new WeakMap<Field, Uint8Array>();
 
 const maxListedChoices = 50;
 
@@ -36,8 +41,16 @@ class Encoder {
   readonly out = new ByteWriter();
   /** The path to the value being written. After an error, it points to the invalid value. */
   readonly #path: (string | number)[] = [];
+  readonly #options: AvroOptions;
+  #defaultsBudget: Budget | undefined;
+
+  constructor(options: AvroOptions) {
+    this.#options = options;
+  }
 
   write(schema: AvroSchema, value: unknown): void {
+    const form = this.#options.isPlain ? logicalFormOf(schema) : null;
+    if (form !== null) return this.#writeUnderlying(schema, this.#underlying(form, value));
     switch (schema.type) {
       case 'null':
         if (value !== null) throw this.#wrong('null', value);
@@ -57,13 +70,13 @@ class Encoder {
         this.out.double(this.#number(value, 'double'));
         break;
       case 'bytes':
-        this.out.sized(this.latin(value));
+        this.out.sized(this.#latin(value));
         break;
       case 'string':
         this.#text(value);
         break;
       case 'fixed': {
-        const bytes = this.latin(value);
+        const bytes = this.#latin(value);
         if (bytes.length !== schema.size) throw this.#wrong(`a string of ${schema.size} characters, one per byte`, value);
         this.out.raw(bytes);
         break;
@@ -97,8 +110,30 @@ class Encoder {
     }
   }
 
+  /** Converts a value of the type `bytes`, which may have a logical type. */
+  bytes(schema: AvroSchema, value: unknown): Uint8Array {
+    const form = this.#options.isPlain ? logicalFormOf(schema) : null;
+    return form === null ? this.#latin(value) : (this.#underlying(form, value) as Uint8Array);
+  }
+
+  #underlying(form: LogicalForm, value: unknown): Underlying {
+    const underlying = form.fromJson(value);
+    if (underlying !== null) return underlying;
+    throw this.#wrong(
+      form.kind === 'number' && typeof value === 'string' ? `${form.expected}, without quotes` : form.expected,
+      value,
+    );
+  }
+
+  #writeUnderlying({ type }: AvroSchema, value: Underlying): void {
+    if (typeof value === 'string') this.out.text(value);
+    else if (typeof value !== 'object') this.out.long(value);
+    else if (type === 'fixed') this.out.raw(value);
+    else this.out.sized(value);
+  }
+
   /** Converts an ISO 8859-1 string to bytes, one per character. */
-  latin(value: unknown): Uint8Array {
+  #latin(value: unknown): Uint8Array {
     const what = 'a string with one character per byte, none above U+00FF';
     if (typeof value !== 'string') throw this.#wrong(what, value);
     const bytes = new Uint8Array(value.length);
@@ -121,31 +156,47 @@ class Encoder {
     this.out.byte(0);
   }
 
-  #record({ name, fields, fieldsByName }: RecordType, value: object): void {
-    const given = new Map(Object.entries(value));
+  #record({ name, fields, fieldsByName }: RecordType, value: Readonly<Record<string, unknown>>): void {
+    let givenCount = 0;
     for (const field of fields) {
-      this.#at(field.name, () => {
-        if (given.has(field.name)) this.write(field.schema, given.get(field.name));
-        else throw new InvalidDataError(`${pathText(this.#path)}: the field is missing`);
-      });
+      const isGiven = Object.hasOwn(value, field.name);
+      if (isGiven) givenCount++;
+      this.#at(field.name, () => (isGiven ? this.write(field.schema, value[field.name]) : this.#default(field)));
     }
-    if (given.size === fields.length) return;
-    const unknown = [...given.keys()].find((key) => !fieldsByName.has(key)) ?? '';
+    const keys = Object.keys(value);
+    if (keys.length === givenCount) return;
+    const unknown = keys.find((key) => !fieldsByName.has(key)) ?? '';
     throw new InvalidDataError(`${pathText([...this.#path, unknown])}: ${name.full} has no such field`);
   }
 
-  #union({ branches }: Union, value: unknown): void {
-    const [label, ...more] = isJsonObject(value) ? Object.keys(value) : [];
-    const index = branches.findIndex((branch) =>
-      value === null ? branch.type === 'null' : more.length === 0 && branch.type !== 'null' && labelOf(branch) === label,
-    );
-    const branch = branches[index];
+  #default(field: Field): void {
+    const { effort, isPlain } = this.#options;
+    if (!isPlain || field.defaultValue === undefined) throw new InvalidDataError(`${pathText(this.#path)}: the field is missing`);
+    const budget = (this.#defaultsBudget ??= new Budget('filling in defaults', maxDefaultSteps[effort]));
+    try {
+      const bytes = encodedDefaults.get(field) ?? encodeDefault(field, budget, effort);
+      budget.spend(1 + bytes.length);
+      this.out.raw(bytes);
+    } catch (error) {
+      if (error instanceof BudgetExceededError && effort === 'quick') throw new NotQuickError();
+      if (!(error instanceof BudgetExceededError) && !(error instanceof InvalidDataError)) throw error;
+      const problem = `the field is missing, and its default cannot be used (${error.message})`;
+      throw new InvalidDataError(`${pathText(this.#path)}: ${problem}`);
+    }
+  }
+
+  #union(union: Union, value: unknown): void {
+    const { isPlain } = this.#options;
+    const wrappedIndex = wrappedBranchOf(union, value);
+    const index = wrappedIndex < 0 && (isPlain || value === null) ? bareBranchOf(union, value) : wrappedIndex;
+    const branch = union.branches[index];
     if (branch === undefined) {
-      const forms = branches.map((one) => (one.type === 'null' ? 'null' : `{"${labelOf(one)}": …}`));
-      throw this.#wrong(`a union value wrapped in its type: ${listed(forms, ' or ')}`, value);
+      const forms = union.branches.map((one) => (one.type === 'null' ? 'null' : `{"${labelOf(one)}": …}`));
+      const what = isPlain ? 'a value that only one branch of the union can hold, or one' : 'a union value';
+      throw this.#wrong(`${what} wrapped in its type: ${listed(forms, ' or ')}`, value);
     }
     this.out.long(index);
-    if (value !== null) this.write(branch, (value as Record<string, unknown>)[label ?? '']);
+    this.write(branch, wrappedIndex < 0 ? value : (value as Record<string, unknown>)[labelOf(branch)]);
   }
 
   #at(part: string | number, write: () => void): void {
@@ -154,14 +205,14 @@ class Encoder {
     this.#path.pop();
   }
 
-  #object(value: unknown): object {
+  #object(value: unknown): Readonly<Record<string, unknown>> {
     if (!isJsonObject(value)) throw this.#wrong('an object', value);
     return value;
   }
 
   #text(value: unknown): void {
     if (typeof value !== 'string') throw this.#wrong('a text', value);
-    if (hasLoneSurrogate(value)) throw this.#wrong('a text without unpaired surrogates', value);
+    if (!value.isWellFormed()) throw this.#wrong('a text without unpaired surrogates', value);
     this.out.text(value);
   }
 
@@ -183,4 +234,17 @@ class Encoder {
   #wrong(expected: string, value: unknown): InvalidDataError {
     return new InvalidDataError(`${pathText(this.#path)}: expected ${expected}, not ${excerptOf(value)}`);
   }
+}
+
+/** Encodes a field's default and caches it. Throws if it does not fit its type, which the registry checks only in part. */
+function encodeDefault(field: Field, budget: Budget, effort: Effort): Uint8Array {
+  const { schema, defaultValue } = field;
+  const encoder = new Encoder({ effort, isPlain: false });
+  encoder.write(schema, defaultJsonOf(schema, defaultValue, budget));
+  const bytes = encoder.out.written();
+  const violations: string[] = [];
+  new AvroDecoder(bytes, { effort, isPlain: true }, (violation) => violations.push(violation)).read(schema);
+  if (violations.length > 0) throw new InvalidDataError(violations[0]);
+  encodedDefaults.set(field, bytes);
+  return bytes;
 }

@@ -34,8 +34,18 @@ export class ByteReader {
       low |= (byte & 127) << shift;
       if (byte < 128) return (low >>> 1) ^ -(low & 1);
     }
-    let all = BigInt(low);
-    for (let shift = 28n; shift < 70n; shift += 7n) {
+    // Timestamps take up to eight bytes, which are much cheaper to add up in two numbers than in a bigint.
+    let high = 0;
+    for (let shift = 0; shift < 28; shift += 7) {
+      const byte = this.byte();
+      high |= (byte & 127) << shift;
+      if (byte >= 128) continue;
+      if (high >= 2 ** 25) return signed(BigInt(low) | (BigInt(high) << 28n));
+      const half = high * 2 ** 27 + (low >>> 1);
+      return (low & 1) === 0 ? half : -half - 1;
+    }
+    let all = BigInt(low) | (BigInt(high) << 28n);
+    for (let shift = 56n; shift < 70n; shift += 7n) {
       const byte = this.byte();
       all |= BigInt(byte & 127) << shift;
       if (byte < 128 && all >> 64n === 0n) return signed(all);

@@ -53,7 +53,18 @@ export class ByteWriter {
   }
 
   text(text: string): void {
-    this.sized(utf8Encode(text));
+    const start = this.#length;
+    this.long(text.length);
+    this.#room(text.length);
+    // Most strings are ASCII, and copying them is several times as fast as a call to TextEncoder.
+    for (let at = 0; at < text.length; at++) {
+      const code = text.charCodeAt(at);
+      if (code > 127) {
+        this.#length = start;
+        return this.sized(utf8Encode(text));
+      }
+      this.#bytes[this.#length++] = code;
+    }
   }
 
   written(): Uint8Array {

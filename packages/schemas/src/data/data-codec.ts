@@ -8,9 +8,10 @@ import type { Imports, SchemaType } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import type { FlatReferences } from '../registry/flatten-references.ts';
 import { decodeAvro } from './avro-decode.ts';
-import { encodeAvro, labelOf } from './avro-encode.ts';
+import { encodeAvro } from './avro-encode.ts';
+import { labelOf } from './avro-unions.ts';
 import { expectOneAvroEncoding } from './avro-versions.ts';
-import type { DataForm } from './data-form.ts';
+import type { DataForm, OnViolation } from './data-form.ts';
 import { maxDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
 import { exactJsonText, limitedJsonText, parseExactJson } from './exact-json.ts';
 import { exactText } from './exact-text.ts';
@@ -36,12 +37,16 @@ export interface StoredSchema extends FlatReferences {
    * to records that existed before the lookup.
    */
   readonly isFallback?: true;
+  /** Set if the requested subject does not have the schema in any context, not even through an alias. */
+  readonly isForeign?: true;
   /** The rules that a writer must execute. Absent if there are none. */
   readonly writeRules?: readonly WriteRule[];
   /** The rules of the subject's latest version that apply too, because the writer sent a text and so chose no version. */
   readonly latestWriteRules?: readonly WriteRule[];
   /** The Protobuf message type to encode, with or without its package. Defaults to the file's first message. */
   readonly message?: string;
+  /** Selects Avro's JSON encoding, which Confluent's tools use, instead of plain JSON. Other schema types ignore it. */
+  readonly usesAvroJsonEncoding?: boolean;
 }
 
 /** Whether two schemas have the same type, text and references, regardless of the subject or context in which they were found. */
@@ -56,8 +61,7 @@ export function isSameSchema(a: StoredSchema, b: StoredSchema): boolean {
 }
 
 /**
- * Converts between records and the JSON that Confluent's console tools use. Parse that JSON with {@link parseExactJson} to keep
- * its numbers exact.
+ * Converts between records and JSON. Parse that JSON with {@link parseExactJson} to keep its numbers exact.
  */
 export interface DataCodec {
   /** Returns the encoded record, including its header. Throws an {@link InvalidDataError} that names the invalid field. */
@@ -66,7 +70,7 @@ export interface DataCodec {
    * Decodes a record. Invalid data throws only {@link InvalidDataError}. The result can contain numbers that only
    * {@link exactJsonText} and {@link limitedJsonText} serialize.
    */
-  decode(record: Uint8Array): unknown;
+  decode(record: Uint8Array, onViolation?: OnViolation): unknown;
   /** Throws an {@link InvalidDataError} if a record that `encode` has returned is too large to decode to JSON text. */
   expectReadable(record: Uint8Array): void;
   /** Returns the name for RecordNameStrategy: an Avro record's or a Protobuf message's full name, or a JSON Schema's title. */
@@ -94,11 +98,11 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
       record.set(data, headerSize);
       return record;
     },
-    decode(record) {
+    decode(record, onViolation) {
       const found = schemaIdOf(record);
       if (found === null) throw new InvalidDataError('the data has no schema id');
       if (found !== id) throw new InvalidDataError(`the data has schema id ${found}, not ${id}`);
-      return form.decode(record.subarray(headerSize));
+      return form.decode(record.subarray(headerSize), onViolation);
     },
     expectReadable(record) {
       const data = record.subarray(headerSize);
@@ -136,13 +140,14 @@ export function schemaIdOf(record: Uint8Array): number | null {
 }
 
 const forms: Readonly<Record<SchemaType, (schema: StoredSchema, imports: Imports, effort: Effort) => DataForm>> = {
-  AVRO({ text, competingVersions = [] }, imports, effort) {
+  AVRO({ text, competingVersions = [], usesAvroJsonEncoding = false }, imports, effort) {
     const schema = storedAvroType(text, imports);
-    expectOneAvroEncoding(schema, competingVersions);
+    const options = { effort, isPlain: !usesAvroJsonEncoding };
+    expectOneAvroEncoding(schema, competingVersions, options.isPlain);
     return {
       recordName: () => (schema.type === 'record' ? labelOf(schema) : null),
-      encode: (json) => encodeAvro(schema, json),
-      decode: (bytes) => decodeAvro(schema, bytes, effort),
+      encode: (json) => encodeAvro(schema, json, options),
+      decode: (bytes, onViolation) => decodeAvro(schema, bytes, options, onViolation),
     };
   },
   JSON({ text }, imports, effort) {

@@ -1,4 +1,4 @@
-/** Tests the Avro data codec: the binary and JSON encodings, invalid values and corrupt bytes. */
+/** Tests the Avro data codec: the binary encoding and Avro's JSON encoding, invalid values and corrupt bytes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Prng } from '@jackdaw/base';
@@ -8,7 +8,7 @@ import { SchemaGenerator } from '../avro/schema-generator.ts';
 import { avroValue } from './avro-values.ts';
 
 const codec = (schema: unknown, references: readonly { name: string; text: string }[] = []) =>
-  dataCodecOf({ id: 7, type: 'AVRO', text: JSON.stringify(schema), references });
+  dataCodecOf({ id: 7, type: 'AVRO', text: JSON.stringify(schema), references, usesAvroJsonEncoding: true });
 const record = (...fields: readonly (readonly [string, unknown])[]) => ({
   type: 'record',
   name: 'shop.Order',

@@ -1,7 +1,7 @@
 /** Generates random data for any Avro schema, in Avro's JSON encoding. */
 import type { Prng } from '@jackdaw/base';
 import type { AvroSchema } from '../../src/avro/schema.ts';
-import { labelOf } from '../../src/data/avro-encode.ts';
+import { labelOf } from '../../src/data/avro-unions.ts';
 
 const numbers = [0, 1, -1, 63, 64, -64, -65, 8191, 8192, 2 ** 31 - 1, -(2 ** 31)];
 const longs = [...numbers, 2 ** 40, -(2 ** 40), 2 ** 53 - 1, 2n ** 53n + 1n, 2n ** 63n - 1n, -(2n ** 63n)];

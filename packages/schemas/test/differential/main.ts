@@ -5,6 +5,7 @@
  *     node packages/schemas/dist/test/differential/main.js [SEED] [COMPARISON...]
  */
 import { missingJudge } from '../avro/beside-java/judge.ts';
+import { compareAvroLogicalTypes, compareFastavro } from './avro-logical.ts';
 import { compareAvro } from './avro.ts';
 import { compareGeneratedJsonSchemas } from './json-schema-generated.ts';
 import { runJsonSchemaSuite } from './json-schema-suite.ts';
@@ -18,6 +19,8 @@ const skippedCode = 77;
 const comparisons: readonly (readonly [name: string, missing: () => string | null, run: (seed: number) => Tally])[] = [
   ['protobuf', missingPython, compareProtobuf],
   ['avro', missingJudge, compareAvro],
+  ['avro-logical-types', missingJudge, compareAvroLogicalTypes],
+  ['fastavro', missingPython, compareFastavro],
   ['json-schema-suite', missingPython, runJsonSchemaSuite],
   ['json-schema-generated', missingPython, compareGeneratedJsonSchemas],
   ['patterns', () => null, comparePatterns],

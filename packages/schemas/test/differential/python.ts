@@ -10,12 +10,17 @@ import { fileURLToPath } from 'node:url';
 
 export const protobufVersion = '7.37.1';
 export const jsonschemaVersion = '4.26.0';
+export const fastavroVersion = '1.16.0';
 const grpcToolsVersion = '1.86.1';
 const timeoutMs = 300_000;
 const maxOutputBytes = 2 ** 29;
 
 const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
-const directory = join(cache, 'jackdaw', `schema-references-${protobufVersion}-${grpcToolsVersion}-${jsonschemaVersion}`);
+const directory = join(
+  cache,
+  'jackdaw',
+  `schema-references-${protobufVersion}-${grpcToolsVersion}-${jsonschemaVersion}-${fastavroVersion}`,
+);
 const python = join(directory, 'bin', 'python');
 
 export const sourceDirectory = fileURLToPath(new URL('../../../test/differential/', import.meta.url));
@@ -29,6 +34,7 @@ export function missingPython(): string | null {
   const commands: readonly (readonly [string, ...string[]])[] = [
     ['python3', '-m', 'venv', directory],
     [python, '-m', 'pip', 'install', `protobuf==${protobufVersion}`, `grpcio-tools==${grpcToolsVersion}`, jsonschema],
+    [python, '-m', 'pip', 'install', `fastavro==${fastavroVersion}`],
     [python, '-m', 'pip', 'download', '--no-deps', '--no-binary', 'jsonschema', '--dest', directory, jsonschema],
     ['tar', '-xzf', join(directory, `jsonschema-${jsonschemaVersion}.tar.gz`), '-C', directory],
   ];

@@ -3,7 +3,7 @@
  * because many brokers have no API port and do not lead `_schemas`.
  */
 import { expectDefined, type EventLoop, type Limits, type NodeId, type Timers } from '@jackdaw/base';
-import { configResourceTypes, schemaContextOf, type MetadataImage, type TopicConfig } from '@jackdaw/metadata';
+import { configResourceTypes, schemaContextOf, schemaOriginOf, type MetadataImage, type TopicConfig } from '@jackdaw/metadata';
 import type {
   Codecs,
   ForwardToRegistryRequest,
@@ -85,6 +85,11 @@ export class RegistryService implements BrokerFeature {
   /** Returns the schema context that the topic's config names, if any. */
   contextOfTopic(topic: string): string | null {
     return schemaContextOf(this.#options.image().overridesOf(configResourceTypes.topic, topic));
+  }
+
+  /** Returns the topic whose subjects also apply to this topic's keys or values, `*` for all subjects, or null. */
+  originOfTopic(topic: string, part: 'key' | 'value'): string | null {
+    return schemaOriginOf(this.#options.image().overridesOf(configResourceTypes.topic, topic), part);
   }
 
   callerOf(user: RegistryUser): Caller {

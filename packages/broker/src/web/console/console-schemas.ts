@@ -3,7 +3,7 @@
  * gateway's `SchemaCodecs`, and every lookup runs as the console's user.
  */
 import { errorMessageOf } from '@jackdaw/base';
-import { withIdPrefix } from '@jackdaw/client';
+import { foreignSchemaText, withIdPrefix } from '@jackdaw/client';
 import type { ConsoleUser, SchemaAccess } from '@jackdaw/console';
 import type { SchemaCodecs } from '@jackdaw/gateway';
 import { badRequest } from '@jackdaw/http';
@@ -21,15 +21,26 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
     (await (loading ??= loadCodecs(broker, conversions))).forUser(user, asOfMs);
   return {
     ask: async (request, user, scope) => (await registry.get()).execute(request, registry.callerOf(user), scope),
-    schemaOf: async ({ schema, subject }, user) => (await codecsFor(user)).withId(schema, subject).catch(nullIfForbidden),
+    async schemaOf(name, user) {
+      const found = await (await codecsFor(user)).ofRecord(name).catch(nullIfForbidden);
+      return found?.kind === 'own' ? found.schema : null;
+    },
     async decode(frame, user, readAtMs) {
       try {
         const codecs = await codecsFor(user, readAtMs);
-        const schema = await codecs.withId(frame.schema, frame.subject).catch(nullIfForbidden);
-        if (schema === null) return { decodeError: `schema ${frame.schema} is not registered, or you may not read it` };
+        const found = await codecs.ofRecord(frame).catch(nullIfForbidden);
+        if (found?.kind === 'foreign') return { decodeError: foreignSchemaText(frame) };
+        if (found?.kind !== 'own') return { decodeError: `schema ${frame.schema} is not registered, or you may not read it` };
+        const { schema } = found;
         const toError = (reason: string): Error => badRequest(`the data does not match schema ${schema.id}: ${reason}`);
-        const json = await codecs.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) }, toError);
-        return { data: { schemaId: schema.id, json: Buffer.from(json).toString() } };
+        const { bytes, violation } = await codecs.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) }, toError);
+        return {
+          data: {
+            schemaId: schema.id,
+            json: Buffer.from(bytes).toString(),
+            ...(violation !== undefined && { warning: violation }),
+          },
+        };
       } catch (error) {
         // One undecodable record, or an unavailable registry, must not fail the page.
         return { decodeError: errorMessageOf(error) };
@@ -46,7 +57,8 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
       await codecs.expectFoundByReaders(latest, { topic, part }, badRequest).catch(asBadRequest);
       const toError = (reason: string): Error => badRequest(`the data does not match the schema of ${subject}: ${reason}`);
       const schema = message === undefined ? latest : { ...latest, message };
-      return { schemaId: schema.id, bytes: await codecs.convert({ schema, to: 'write', bytes: json }, toError, toError) };
+      const { bytes } = await codecs.convert({ schema, to: 'write', bytes: json }, toError, toError);
+      return { schemaId: schema.id, bytes };
     },
   };
 }

@@ -19,6 +19,7 @@ export function schemaSourceOf(
     schemaOf: async (id, subject, user, asOfMs) => (await registry.get()).schemaOf(id, readerOf(user), subject, asOfMs),
     versionOf: async (subject, version, user) => (await registry.get()).versionOf(subject, version, readerOf(user)),
     contextOfTopic: (topic) => registry.contextOfTopic(topic),
+    originOfTopic: (topic, part) => registry.originOfTopic(topic, part),
     aclVersion: () => access.aclVersion,
     idFor: async (subject, schema, user) => (await registry.get()).idFor(subject, schema, registry.callerOf(user)),
   };

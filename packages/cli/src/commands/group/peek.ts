@@ -18,7 +18,7 @@ import { exitCodes, MissingName } from '../../failure.ts';
 import { selectPartitions } from '../../find-topic.ts';
 import { integer, repeated } from '../../input/options.ts';
 import { secondsText } from '../../lag/lag-output.ts';
-import { registryOption } from '../../schema/registry-client.ts';
+import { decoderOptions } from '../../schema/decoder-options.ts';
 import { SchemaDecoder } from '../../schema/schema-decoder.ts';
 import { unreadRecordData, unreadRecordLines } from '../../unread-output.ts';
 import { findConsumerGroup, maxUnreadBytes, pageReaderOf, partitionArgs } from '../../unread-records.ts';
@@ -44,7 +44,7 @@ export const command = defineCommand({
         }),
         alias: 'n',
       })
-      .option('schema-registry', registryOption),
+      .options(decoderOptions),
   run: async (args, context) => {
     const { out } = context;
     const { group: groupId } = args;
@@ -65,7 +65,7 @@ export const command = defineCommand({
         out.warn(`showing ${maxPartitions} of ${behind.length} partitions with lag; select others with --topic`);
     }
     const limits = { maxRecords: args['max-messages'] ?? 1, maxBytes: maxUnreadBytes };
-    const decoder = new SchemaDecoder(context, args['schema-registry']);
+    const decoder = new SchemaDecoder(context, args);
     const peeked: Peeked[] = [];
     for (const position of positions) {
       const unread = await readUnreadRecords(pageReaderOf(cluster), position, limits);

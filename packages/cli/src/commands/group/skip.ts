@@ -44,7 +44,7 @@ import {
 } from '../../live-reset.ts';
 import type { Output } from '../../output/output.ts';
 import { offerUndo, warnOfUnconfirmedReplay } from '../../reset-notes.ts';
-import { registryOption } from '../../schema/registry-client.ts';
+import { decoderOptions } from '../../schema/decoder-options.ts';
 import { SchemaDecoder } from '../../schema/schema-decoder.ts';
 import { unreadRecordData, unreadRecordLines } from '../../unread-output.ts';
 import { findConsumerGroup, maxUnreadBytes, pageReaderOf, partitionArgs, spanText } from '../../unread-records.ts';
@@ -64,7 +64,7 @@ export const command = defineCommand({
       .option('wait', duration('wait', 'Wait this long for the group to have no members; with --live, for a member to continue'))
       .option('execute', flag('Apply the change; needs --offset'))
       .option('dry-run', flag('Show the records without changing anything (the default)'))
-      .option('schema-registry', registryOption),
+      .options(decoderOptions),
   run: async (args, context) => {
     const { out } = context;
     const { group: groupId, topic, execute, 'copy-to': copyTo, 'copy-only': isCopyOnly, wait: waitMs } = args;
@@ -91,7 +91,7 @@ export const command = defineCommand({
     const notes = explainUnreadRecords(position, { records, hasMore: false, unreadable: null });
     if (!isCopyOnly && records.length > 0) for (const note of notes) out.warn(note);
     const copies = copyTo === undefined ? [] : recordsToCopy(records);
-    const decoder = new SchemaDecoder(context, args['schema-registry']);
+    const decoder = new SchemaDecoder(context, args);
     await decoder.decode(records);
     const preview =
       live && (await applyLiveSkip(cluster, groupId, position, records, { ...live, copier: null, validateOnly: true }));
