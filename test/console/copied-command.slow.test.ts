@@ -24,7 +24,7 @@ const pages = [
   { kind: 'a text with quotes', query: 'contains=%22country%22:%22de%22' },
   { kind: 'a text that a shell would read', query: 'contains=%27%24(echo%20de)%27%0A;%20exit&from=start' },
   { kind: 'an expression', query: 'match=has(json.order)%26%26json.order.country==%22DE%22&from=start' },
-  { kind: 'only what is committed', query: 'committed=1' },
+  { kind: 'also what is not committed', query: 'committed=0' },
 ] as const;
 
 test('the copied command prints the messages that the page shows', { skip: noBrowser }, async (context) => {

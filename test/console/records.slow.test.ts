@@ -73,7 +73,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     assert.equal(await positionOf(0), '1:30');
   });
 
-  await context.test('messages are filtered by an expression and by read_committed', async () => {
+  await context.test('messages are filtered by an expression with either isolation level', async () => {
     await page.getByLabel('Partition').selectOption('');
     await page.getByLabel('From').selectOption('start');
     await page.getByRole('searchbox', { name: 'Contains', exact: true }).fill('json.order.country == "DE"');
@@ -83,7 +83,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     await warning.waitFor({ state: 'detached' });
     await page.getByRole('searchbox', { name: 'Expression', exact: true }).fill('json.order.country == "DE"');
     await page.getByText('6 found in 120 records (search complete)').waitFor();
-    await page.getByLabel('Committed only').check();
+    await page.getByLabel('Committed only').uncheck();
     await page.getByText('6 found in 120 records (search complete)').waitFor();
   });
 
@@ -109,7 +109,7 @@ async function takeAndWrite(context: TestContext, page: Page, cluster: TestClust
     await page.getByRole('button', { name: /^Copy as command/ }).click();
     await page.getByRole('button', { name: /^Copied/ }).waitFor();
     const command = await page.evaluate(() => navigator.clipboard.readText());
-    assert.match(command, /^jackdaw consume orders .*'--match=json\.order\.country == "DE"' --isolation-level=read_committed/);
+    assert.match(command, /^jackdaw consume orders .*'--match=json\.order\.country == "DE"' --isolation-level=read_uncommitted/);
   });
 
   await context.test('a record with headers and a tombstone are produced to a chosen partition', async () => {

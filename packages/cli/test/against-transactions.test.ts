@@ -29,7 +29,7 @@ function run(command: string, input?: string): Promise<Finished> {
 }
 
 async function committed(): Promise<string> {
-  const { stdout } = await run(`consume ${topic} --from-beginning --exit --isolation-level read_committed`);
+  const { stdout } = await run(`consume ${topic} --from-beginning --exit`);
   return stdout;
 }
 
@@ -50,7 +50,14 @@ test('consume follows isolation.level, and rejects a misspelled one', { skip }, 
   await producer.abort();
   const consume = (level: string) => run(`consume ${topic} --from-beginning --exit -X isolation.level=${level}`);
   assert.equal((await consume('READ_COMMITTED')).stdout, '1\n2\n');
-  assert.match((await consume('')).stdout, /\naborted\n$/);
+  assert.equal((await consume('')).stdout, '1\n2\n');
+  const uncommitted = await consume('read_uncommitted');
+  assert.match(uncommitted.stdout, /\naborted\n$/);
+  assert.match(uncommitted.stderr, /at offset \d+ was aborted/);
+  const exported = (await consume('read_uncommitted -f json --raw')).stdout.trimEnd().split('\n');
+  const statuses = exported.map((line) => (JSON.parse(line) as { status?: string }).status);
+  assert.deepEqual([...statuses.slice(0, 2), ...new Set(statuses.slice(2))], [undefined, undefined, 'aborted']);
+  assert.match((await run(`produce ${topic} -f json`, exported.at(-1))).stderr, /the record was not committed/);
   const { code, stdout, stderr } = await consume('read_commited');
   assert.deepEqual([code, stdout], [2, '']);
   assert.match(stderr, /isolation.level is "read_commited", but must be read_uncommitted or read_committed/);
@@ -68,6 +75,17 @@ test('an open transaction can be listed, described and aborted', { skip }, async
   const consume = `consume ${topic} --isolation-level read_committed`;
   assert.equal(await committed(), '1\n2\n', '--exit ends at the last stable offset');
   assert.equal((await run(`${consume} --range 0:0-100`)).stdout, '1\n2\n');
+  for (const limit of ['--exit', '--timeout-ms 500']) {
+    assert.match(
+      (await run(`consume ${topic} --from-beginning ${limit}`)).stderr,
+      /an open transaction holds back the records of/,
+    );
+  }
+  assert.equal((await run(`${consume} --range 0:0-1`)).stderr, '');
+  assert.match(
+    (await run(`consume ${topic} --offset -1 --exit -f json --isolation-level read_uncommitted`)).stdout,
+    /"status":"unstable"/,
+  );
   assert.ok((await run('transaction list --state Ongoing -o name')).stdout.split('\n').includes(transactionalId));
   const described = JSON.parse((await run(`transaction describe ${transactionalId} -o json`)).stdout) as TransactionDescription[];
   assert.equal(described[0]?.state, 'Ongoing');

@@ -22,6 +22,7 @@ import { isRetriable, KafkaError } from './errors.ts';
 import { readFetched, type FetchedRecords } from './fetched-batches.ts';
 import type { ClientPlatform } from './platform.ts';
 import { partitionKey, type ConsumedRecord, type TopicPartition } from './records.ts';
+import type { OpenTransaction } from './transaction-status.ts';
 import { sleepUnlessAborted } from './sleep.ts';
 
 interface PartitionState extends TopicPartition {
@@ -41,6 +42,8 @@ interface PartitionState extends TopicPartition {
   preferredReplica: { readonly nodeId: number; readonly untilMs: number } | null;
   /** After an error from the preferred read replica, fetch from the leader until this time. */
   leaderOnlyUntilMs: number;
+  /** Whether the last fetch started at or after the last stable offset, with records beyond it. */
+  isAtOpenTransaction?: boolean;
 }
 
 /** Why a blocked `poll` resumed. */
@@ -97,6 +100,13 @@ export class Consumer {
 
   get assignment(): TopicPartition[] {
     return [...this.#partitions.values()].map(({ topic, partition }) => ({ topic, partition }));
+  }
+
+  /** The partitions in which a read_committed consumer is waiting for a transaction to end, with its position there. */
+  get openTransactions(): OpenTransaction[] {
+    if (this.#options.isolationLevel !== 'read_committed') return [];
+    const waiting = [...this.#partitions.values()].filter((state) => state.isAtOpenTransaction === true);
+    return waiting.map(({ topic, partition, fetchOffset }) => ({ topic, partition, offset: fetchOffset }));
   }
 
   seek(topic: string, partition: number, start: StartPosition): void {
@@ -351,6 +361,8 @@ export class Consumer {
       return null;
     }
     state.highWatermark = part.highWatermark;
+    state.isAtOpenTransaction =
+      part.lastStableOffset >= 0 && part.lastStableOffset <= state.fetchOffset && state.fetchOffset < part.highWatermark;
     const aborted = this.#options.isolationLevel === 'read_committed' ? (part.abortedTransactions ?? []) : null;
     const bytes = part.records ?? new Uint8Array(0);
     const { partition, fetchOffset: fromOffset } = state;

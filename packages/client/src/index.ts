@@ -88,6 +88,17 @@ export {
 } from './schema-frame.ts';
 export { csvErrorRowOf, csvHeader, csvRowOf, type RecordPosition } from './record-csv.ts';
 export { findRecordSchema, foreignSchemaText, type RecordSchema, type SchemaLookups } from './record-schema.ts';
+export {
+  findOpenTransactions,
+  openTransactionsHeader,
+  openTransactionsText,
+  readStatusRanges,
+  withStatus,
+  withStatuses,
+  type OpenTransaction,
+  type StatusRange,
+  type StatusReader,
+} from './transaction-status.ts';
 export { sleepUnlessAborted } from './sleep.ts';
 export { softwareVersion } from './software-version.ts';
 export { realTime } from './real-time.ts';

@@ -16,12 +16,12 @@ const negativeNumber = /^-\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 const mayNeedEscaping = /^\W|[";\t\r\n]/;
 const [quote = 0, apostrophe = 0, semicolon, tab, carriageReturn, lineFeed] = Buffer.from('"\';\t\r\n');
 
-export function csvRowOf({ topic, partition, offset, timestamp, key, value, headers }: ConsumedRecord): string {
+export function csvRowOf({ topic, partition, offset, timestamp, key, value, headers, status }: ConsumedRecord): string {
   const [keyCell, valueCell] = [cellOf(key), cellOf(value)];
   const headerData = headers.map((header) => ({ key: header.key, value: bytesData(header.value) }));
   const headersCell = headers.length === 0 ? null : JSON.stringify(headerData);
   const data = [keyCell.text, valueCell.text, headersCell, keyCell.format, valueCell.format];
-  return rowOf([topic, partition, offset, timeOf(timestamp), ...data, null]);
+  return rowOf([topic, partition, offset, timeOf(timestamp), ...data, status ?? null]);
 }
 
 /** Returns a row that explains why the record at this position is missing. */

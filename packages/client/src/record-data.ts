@@ -14,6 +14,7 @@ export function recordData(record: ConsumedRecord): object {
     key: bytesData(record.key),
     value: bytesData(record.value),
     ...(record.deliveryCount === undefined ? {} : { deliveryCount: record.deliveryCount }),
+    ...(record.status !== undefined && { status: record.status }),
     headers: record.headers.map(({ key, value }) => ({ key, value: bytesData(value) })),
   };
 }

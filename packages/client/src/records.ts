@@ -45,7 +45,12 @@ export interface ConsumedRecord {
   readonly headers: readonly RecordHeader[];
   /** For share groups: how many times the record has been delivered, including this time. */
   readonly deliveryCount?: number;
+  /** Set by `withStatuses` if the record is not committed. */
+  readonly status?: RecordStatus;
 }
+
+/** An `unstable` record is in an open transaction or follows one, so read_committed consumers do not see it yet. */
+export type RecordStatus = 'aborted' | 'unstable';
 
 /** A partition of a topic. */
 export interface TopicPartition {

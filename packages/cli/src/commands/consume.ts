@@ -25,6 +25,7 @@ import { printRecords } from '../consume/print-records.ts';
 import { openRanges } from '../consume/range-source.ts';
 import { openGroup, openPartitions, type RecordSource, type SourceOptions } from '../consume/record-source.ts';
 import { openShare, shareChoiceOf } from '../consume/share-source.ts';
+import { markedSource, openTransactionWarnings, withStatusWarnings } from '../consume/transaction-warnings.ts';
 import { exitCodes, MissingName, UsageError } from '../failure.ts';
 import { flag, integer, namesFrom, repeated, text } from '../input/options.ts';
 import { watchTopics } from '../input/pin-topics.ts';
@@ -66,7 +67,7 @@ export const command = defineCommand({
       .option('range', repeated('Read only these offsets, such as 0:17-42,2:5, in timestamp order, and exit'))
       .option(
         'isolation-level',
-        text('isolation-level', 'read_uncommitted (default) or read_committed; overrides isolation.level'),
+        text('isolation-level', 'read_committed (default) or read_uncommitted; overrides isolation.level'),
       )
       .option('raw', flag('Print the stored bytes: do not decode schemas, or escape control characters on a terminal'))
       .options(decoderOptions)
@@ -77,10 +78,11 @@ export const command = defineCommand({
     const share = shareChoiceOf({ ...args });
     const names = namesFrom(args.topics, args.topic);
     if (names.length === 0 && args.include === undefined) throw new MissingName('topic');
-    const isolationLevel = args['isolation-level'] ?? configuredIsolationLevel(context.properties);
+    const requestedLevel = args['isolation-level'] ?? configuredIsolationLevel(context.properties);
+    const isolationLevel = requestedLevel ?? 'read_committed';
     if (isolationLevel !== 'read_uncommitted' && isolationLevel !== 'read_committed')
       throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
-    if (share !== null && isolationLevel === 'read_committed')
+    if (share !== null && requestedLevel !== undefined)
       context.out.warn('--share ignores isolation.level: set the group config share.isolation.level instead');
     const ranges = parseOffsetRanges(args);
     const search = searchFor(args.contains ?? '');
@@ -102,20 +104,28 @@ export const command = defineCommand({
     };
     const decoder = new SchemaDecoder(context, args);
     const findReplaced = args.exit ? await watchTopics(cluster, topics) : null;
-    const stored = await (ranges === null ? open() : openRanges(setup, ranges));
+    const opened = await (ranges === null ? open() : openRanges(setup, ranges));
+    const isMarking = share === null && isolationLevel === 'read_uncommitted';
+    const stored = isMarking ? markedSource(cluster, opened) : opened;
     const source = args.raw && search === null && expression === null ? stored : decoder.source(stored);
     for (const warning of source.warnings) context.out.warn(warning);
     const plain =
       csv?.write ?? recordWriter(context, { format: args.format, properties: args['formatter-property'] ?? [], decoder });
     const write = context.out.isTerminal ? terminalWriter(plain) : plain;
+    const writeRecord = args.raw ? plain : (record: ConsumedRecord) => write(decoder.shown(record));
     const printer = {
-      write: args.raw ? plain : (record: ConsumedRecord) => write(decoder.shown(record)),
+      write:
+        isMarking && csv === null && !isJsonFormat(context, args.format) ? withStatusWarnings(writeRecord, warn) : writeRecord,
       matches: (record: ConsumedRecord) => {
         if (search === null && expression === null) return true;
         const shown = decoder.shown(record);
         return (search?.matches(shown) ?? true) && (expression?.matches(shown, decoder.isJson) ?? true);
       },
     };
+    const findOpen = async (): Promise<string[]> =>
+      share === null && !isMarking ? openTransactionWarnings(cluster, { topics, partitions: source.partitions, ranges }) : [];
+    const isBounded = args.exit || ranges !== null;
+    const openAtStart = isBounded ? await findOpen() : [];
     const ends = source.ends ?? (args.exit ? await endOffsets(setup, source.partitions) : undefined);
     const limits = {
       maxMessages,
@@ -125,7 +135,15 @@ export const command = defineCommand({
     };
     const whenWaiting = waitingText({ group: args.group, isFromEnd: range.start === 'latest' && ranges === null });
     if (csv !== null) context.out.raw(csv.header);
-    const count = await printRecords(context, { source, printer, limits, whenWaiting });
+    const count = await printRecords(context, {
+      source,
+      printer,
+      limits,
+      whenWaiting,
+      explainIdle: isBounded ? undefined : findOpen,
+    });
+    if (count < maxMessages && !context.signal.aborted && !context.outputClosed.aborted)
+      for (const text of openAtStart) warn(text);
     expression?.reportTotal();
     if (context.out.format === 'kafka') context.out.note(`Processed a total of ${count} messages`);
     const replaced = context.signal.aborted ? undefined : await findReplaced?.();
@@ -177,12 +195,15 @@ interface WriterChoice {
 }
 
 function recordWriter(context: Context, { format, properties, decoder }: WriterChoice): RecordWriter {
-  if (format === 'json' || format === 'ndjson' || ['json', 'ndjson'].includes(context.out.format))
-    return jsonWriter(decoder.isJson);
+  if (isJsonFormat(context, format)) return jsonWriter(decoder.isJson);
   if (format !== undefined) return formatWriter(format);
   const given = parsePairs(properties, '--formatter-property');
   for (const warning of unknownNames(given.keys(), formatterProperties, '--formatter-property')) context.out.warn(warning);
   return kafkaWriter(unescapeValues(given, formatterSeparators));
+}
+
+function isJsonFormat({ out }: Context, format: string | undefined): boolean {
+  return [format, out.format].some((name) => name === 'json' || name === 'ndjson');
 }
 
 function searchFor(text: string): RecordSearch | null {
@@ -193,9 +214,10 @@ function searchFor(text: string): RecordSearch | null {
   }
 }
 
-function configuredIsolationLevel(properties: ReadonlyMap<string, string>): string {
+function configuredIsolationLevel(properties: ReadonlyMap<string, string>): string | undefined {
   const configured = properties.get('isolation.level')?.trim() ?? '';
-  const level = configured === '' ? 'read_uncommitted' : configured.toLowerCase();
+  if (configured === '') return undefined;
+  const level = configured.toLowerCase();
   if (level === 'read_uncommitted' || level === 'read_committed') return level;
   throw new UsageError(`isolation.level is ${JSON.stringify(configured)}, but must be read_uncommitted or read_committed`);
 }

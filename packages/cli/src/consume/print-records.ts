@@ -4,6 +4,7 @@
  * The next poll waits until the printed output has been written. A slow reader therefore applies backpressure to fetching, and
  * a group commits only records that reached the output.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { partitionKey, type ConsumedRecord } from '@jackdaw/client';
 import type { Context } from '../command.ts';
 import type { RecordWriter } from '../output/record-format.ts';
@@ -12,6 +13,8 @@ import type { RecordSource } from './record-source.ts';
 export interface Printing {
   /** The message shown on a terminal when no records arrive. */
   readonly whenWaiting: string;
+  /** Returns warnings about why no records arrive. It is called once in each idle period. */
+  readonly explainIdle?: (() => Promise<readonly string[]>) | undefined;
   readonly source: RecordSource;
   readonly printer: {
     readonly write: RecordWriter;
@@ -33,8 +36,13 @@ const pollMs = 250;
 /** The idle time after which the user is told that the command is waiting for records. */
 const waitingMs = 1_000;
 
+/** The idle time after which the user is told the reason. It is longer than most transactions stay open. */
+const explainedIdleMs = 5_000;
+const maxExplainMs = 1_000;
+
 /** Prints records from the source and returns how many were printed. */
-export async function printRecords(context: Context, { source, printer, limits, whenWaiting }: Printing): Promise<number> {
+export async function printRecords(context: Context, printing: Printing): Promise<number> {
+  const { source, printer, limits, whenWaiting, explainIdle } = printing;
   const { out, outputClosed } = context;
   const end = AbortSignal.any([context.signal, outputClosed]);
   const finished = new Set<string>();
@@ -43,6 +51,7 @@ export async function printRecords(context: Context, { source, printer, limits, 
   let lastRecordMs = performance.now();
   // Show the waiting message only on a terminal, to keep it out of script output.
   let hasReportedWaiting = out.stderr.isTTY !== true;
+  let explainedAfterMs = -1;
   const onEnd = (): void => source.interrupt();
   end.addEventListener('abort', onEnd, { once: true });
   try {
@@ -53,7 +62,15 @@ export async function printRecords(context: Context, { source, printer, limits, 
         hasReportedWaiting = true;
         out.note(whenWaiting);
       }
-      if (records.length === 0 && performance.now() - lastRecordMs >= limits.timeoutMs) break;
+      const idleMs = records.length === 0 ? performance.now() - lastRecordMs : 0;
+      if (idleMs >= Math.min(explainedIdleMs, limits.timeoutMs) && explainedAfterMs !== lastRecordMs && !end.aborted) {
+        explainedAfterMs = lastRecordMs;
+        // The explanation must not delay or end the consumer, for example while a partition has no leader.
+        const warnings = explainIdle?.().catch(() => []) ?? [];
+        const timeout = sleep(maxExplainMs, [], { ref: false });
+        for (const warning of await Promise.race([warnings, timeout])) out.warn(warning);
+      }
+      if (idleMs >= limits.timeoutMs) break;
       for (const record of records) {
         if (count >= limits.maxMessages || end.aborted) return count;
         if (!isPastLimit(record, limits, finished) && printer.matches(record)) {

@@ -37,6 +37,10 @@ function parseRecord(line: Uint8Array): JsonRecord {
     const problem = `the download reports missing records: ${fields['error'].slice(0, 400)}`;
     throw new UsageError(problem, 'to go without them, remove the lines that have an "error" field');
   }
+  if (fields['status'] === 'aborted' || fields['status'] === 'unstable') {
+    const remedy = 'export with read_committed, which is the default, or remove the "status" field to write the record anyway';
+    throw new UsageError(`the record was not committed: its status is ${fields['status']}`, remedy);
+  }
   const unknown = Object.keys(fields).find((name) => !usedFields.includes(name) && !sourceFields.includes(name));
   if (unknown !== undefined) throw new UsageError(`unknown field ${JSON.stringify(unknown.slice(0, 80))}`, example);
   const { key = null, value, partition = null, timestamp = null } = fields;

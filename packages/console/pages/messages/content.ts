@@ -69,7 +69,7 @@ export function consumeArguments({ topic, query, messages }: ConsumeOptions): st
   // The `--flag=value` form allows a value that starts with a hyphen.
   if (contains !== '') args.push(`--contains=${contains}`);
   if (match !== '') args.push(`--match=${match}`);
-  if (isolation === 'read_committed') args.push('--isolation-level=read_committed');
+  if (isolation === 'read_uncommitted') args.push('--isolation-level=read_uncommitted');
   return args.map(quoted).join(' ');
 }
 

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Bytes, Message } from '../../src/contract.ts';
 import { bytes, clock, exactTime, visible, visibleLine, zoneAt } from '../format.ts';
-import { Copy } from '../parts/texts.tsx';
+import { Badge, Copy } from '../parts/texts.tsx';
 import { apiUrl } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
 import { consumeArguments, hexDump, jsonOf, keyOfMessage, preview } from './content.ts';
@@ -15,12 +15,11 @@ interface ListProps<Row> {
   readonly messages: readonly Row[];
   readonly onOpen?: () => void;
   readonly isFirstOpen?: boolean;
-  readonly badgeOf?: (message: Row) => ComponentChildren;
   /** Replaces the Resend button of an expanded message. */
   readonly actionsOf?: (message: Row) => ComponentChildren;
 }
 
-export function MessageList<Row extends Message>({ topic, messages, onOpen, isFirstOpen, badgeOf, actionsOf }: ListProps<Row>) {
+export function MessageList<Row extends Message>({ topic, messages, onOpen, isFirstOpen, actionsOf }: ListProps<Row>) {
   const [open, setOpen] = useState(isFirstOpen === true && messages[0] !== undefined ? keyOfMessage(messages[0]) : null);
   return (
     <ul class="messages" aria-label="Messages">
@@ -53,7 +52,7 @@ export function MessageList<Row extends Message>({ topic, messages, onOpen, isFi
               </span>
               <span class={`key ${message.key === null ? 'quiet' : ''}`}>{preview(message.key)}</span>
               <span class={`value ${message.value === null ? 'quiet' : ''}`}>
-                {badgeOf?.(message)}
+                {!isCommitted(message) && <Badge tone="warn">{message.status}</Badge>}
                 {preview(message.value)}
               </span>
             </button>
@@ -65,9 +64,14 @@ export function MessageList<Row extends Message>({ topic, messages, onOpen, isFi
   );
 }
 
+function isCommitted({ status = 'committed' }: Message): boolean {
+  return status === 'committed';
+}
+
 function Details({ topic, message, actions }: { topic: string; message: Message; actions: ComponentChildren }) {
   const { partition, offset, key, value, headers, timestamp } = message;
-  const query = { partition, from: String(offset), limit: 1 };
+  const isolation = isCommitted(message) ? {} : { isolation: 'read_uncommitted' as const };
+  const query = { partition, from: String(offset), limit: 1, ...isolation };
   return (
     <div class="message-details">
       <Content title="Value" value={value} />
@@ -97,10 +101,10 @@ function Details({ topic, message, actions }: { topic: string; message: Message;
           Download
         </a>
         {actions === undefined && (
-          <ResendButton title="Resend" topic={topic} query={{}} ranges={[{ partition, from: offset, to: offset + 1 }]} />
+          <ResendButton title="Resend" topic={topic} query={isolation} ranges={[{ partition, from: offset, to: offset + 1 }]} />
         )}
         <Copy
-          text={() => clusterCommand(consumeArguments({ topic, query: {}, messages: [message] }))}
+          text={() => clusterCommand(consumeArguments({ topic, query: isolation, messages: [message] }))}
           label="for this message"
           title="Copy as command"
         />

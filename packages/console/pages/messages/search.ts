@@ -11,13 +11,22 @@ export interface Found {
   readonly scanned: number;
   readonly next: string | null;
   readonly offlinePartitions: readonly number[];
+  readonly openTransactions: NonNullable<MessagePage['openTransactions']>;
   readonly unevaluated?: Unevaluated | undefined;
   readonly isRunning: boolean;
   readonly error: string | null;
 }
 
 const pageLength = 50;
-const nothing: Found = { messages: [], scanned: 0, next: null, offlinePartitions: [], isRunning: true, error: null };
+const nothing: Found = {
+  messages: [],
+  scanned: 0,
+  next: null,
+  offlinePartitions: [],
+  openTransactions: [],
+  isRunning: true,
+  error: null,
+};
 
 export function useMessages(topic: string, query: MessageQuery | null): Found & { more: () => void; stop: () => void } {
   const [found, setFound] = useState<Found>(nothing);
@@ -37,9 +46,17 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
         const parameters = { ...query, limit: pageLength, cursor: state.next };
         const page = await call<MessagePage>(['topics', topic, 'messages'], { query: parameters, signal: controller.signal });
         const messages = [...state.messages, ...ordered(page.messages, query?.from)];
-        const { offlinePartitions = state.offlinePartitions } = page;
+        const { offlinePartitions = state.offlinePartitions, openTransactions = state.openTransactions } = page;
         const unevaluated = sumOfUnevaluated(state.unevaluated, page.unevaluated);
-        state = { ...state, messages, offlinePartitions, unevaluated, scanned: state.scanned + page.scanned, next: page.next };
+        state = {
+          ...state,
+          messages,
+          offlinePartitions,
+          openTransactions,
+          unevaluated,
+          scanned: state.scanned + page.scanned,
+          next: page.next,
+        };
         setFound(state);
       } while (isFiltered && state.next !== null && state.messages.length < targetCount);
       setFound({ ...state, isRunning: false });

@@ -46,7 +46,7 @@ function queryOf(address: ReadonlyMap<string, string>): MessageQuery {
     ...(contains === undefined ? {} : { contains }),
     ...(match === undefined ? {} : { match }),
     ...(from === undefined ? {} : { from }),
-    ...(address.get('committed') === '1' ? { isolation: 'read_committed' as const } : {}),
+    ...(address.get('committed') === '0' ? { isolation: 'read_uncommitted' as const } : {}),
   };
 }
 
@@ -128,8 +128,8 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
       <label class="check" title="Hides records of open and aborted transactions">
         <input
           type="checkbox"
-          checked={query.isolation === 'read_committed'}
-          onChange={(event) => changeQuery({ committed: event.currentTarget.checked })}
+          checked={query.isolation !== 'read_uncommitted'}
+          onChange={(event) => changeQuery({ committed: event.currentTarget.checked ? null : '0' })}
         />
         Committed only
       </label>
@@ -218,7 +218,10 @@ function ExportButtons({ topic, query, messages }: ConsumeOptions) {
 }
 
 function FoundMessages({ topic, query, mayWrite }: { topic: string; query: MessageQuery; mayWrite: boolean }) {
-  const { messages, scanned, next, offlinePartitions, unevaluated, isRunning, error, more, stop } = useMessages(topic, query);
+  const { messages, scanned, next, offlinePartitions, openTransactions, unevaluated, isRunning, error, more, stop } = useMessages(
+    topic,
+    query,
+  );
   const isFiltered = hasFilter(query);
   const ending = isRunning ? '…' : next === null && error === null ? ' (search complete)' : '';
   return (
@@ -241,6 +244,13 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
       {error !== null && <Problem text={error} />}
       {offlinePartitions.length > 0 && (
         <Problem text={`These partitions have no leader, so their messages are missing: ${offlinePartitions.join(', ')}.`} />
+      )}
+      {openTransactions.length > 0 && (
+        <p class="note">
+          An open transaction holds back the messages from{' '}
+          {openTransactions.map(({ partition, offset }) => `${partition}:${offset}`).join(', ')} on. To see them, clear{' '}
+          <i>Committed only</i>.
+        </p>
       )}
       <UnevaluatedNote topic={topic} unevaluated={unevaluated} />
       <MessageList topic={topic} messages={messages} />

@@ -5,7 +5,7 @@ import { count, plural, visibleLine } from '../format.ts';
 import { MessageList } from '../messages/message-list.tsx';
 import { LiveOwners } from '../parts/live-reset.tsx';
 import { CopyDialog, SkipDialog, WaitingNote, type Selection } from '../parts/skip-dialogs.tsx';
-import { Badge, Command, Empty, Name, Problem } from '../parts/texts.tsx';
+import { Command, Empty, Name, Problem } from '../parts/texts.tsx';
 import { clusterCommand, quoted } from '../state/command.ts';
 import { useApi } from '../state/query.ts';
 import { linkTo, route } from '../state/route.ts';
@@ -127,14 +127,7 @@ export function UnreadRecords({ id }: { id: string }) {
             Before you skip a record, find its error in the consumer's log. Consumers commit a batch at a time, so the record that
             fails may be a later one, and a consumer that is slow to finish its batch looks stuck too.
           </p>
-          <MessageList
-            key={page.records[0].offset}
-            topic={topic}
-            messages={page.records}
-            isFirstOpen
-            badgeOf={badgeOf}
-            actionsOf={actionsOf}
-          />
+          <MessageList key={page.records[0].offset} topic={topic} messages={page.records} isFirstOpen actionsOf={actionsOf} />
           {page.hasMore && <More shown={page.records.length} step={step} onStep={setStep} />}
         </>
       )}
@@ -155,10 +148,6 @@ export function UnreadRecords({ id }: { id: string }) {
       )}
     </>
   );
-}
-
-function badgeOf({ status }: UnreadRecord) {
-  return status === 'committed' ? null : <Badge tone="warn">{status}</Badge>;
 }
 
 function More({ shown, step, onStep }: { shown: number; step: number; onStep: (step: number) => void }) {

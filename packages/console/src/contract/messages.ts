@@ -17,6 +17,7 @@ export interface MessageQuery {
   readonly match?: string;
   /** The `next` value of the previous page. */
   readonly cursor?: string;
+  /** The default is `read_committed`. */
   readonly isolation?: 'read_uncommitted' | 'read_committed';
 }
 
@@ -28,6 +29,8 @@ export interface MessagePage {
   readonly next: string | null;
   /** The partitions that have no leader, reported on the first page only. That page and the following ones leave them out. */
   readonly offlinePartitions?: readonly number[];
+  /** The offsets from which open transactions hold back the records, reported on the first page only. */
+  readonly openTransactions?: readonly { readonly partition: number; readonly offset: number }[];
   readonly unevaluated?: Unevaluated;
 }
 
@@ -64,6 +67,11 @@ export interface Message {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
+  /**
+   * Absent for a committed record, except in a group's unread records. An `unstable` record is in an open transaction or follows
+   * one.
+   */
+  readonly status?: 'committed' | 'aborted' | 'unstable';
   readonly key: Bytes | null;
   readonly value: Bytes | null;
   readonly headers: readonly { readonly key: string; readonly value: Bytes | null }[];

@@ -4,9 +4,19 @@
  * Each search runs one step at a time, only a few steps run concurrently, and users take turns. This bounds memory however many
  * users search, and an abandoned search stops after its current step.
  */
-import { fetchBatches, listOffsets, schemaKeyOf, type Cluster, type FetchedRange, type SchemaName } from '@jackdaw/client';
+import {
+  fetchBatches,
+  listOffsets,
+  readStatusRanges,
+  schemaKeyOf,
+  type Cluster,
+  type FetchedRange,
+  type SchemaName,
+  type StatusRange,
+  type StatusReader,
+} from '@jackdaw/client';
 import { ApiError } from '@jackdaw/http';
-import { isBatchPrefix } from '@jackdaw/protocol';
+import { eachBatch, isBatchPrefix, readBatchHeader } from '@jackdaw/protocol';
 import type { ConsoleHost } from '../host.ts';
 import type { OffsetRange } from './positions.ts';
 import type { RegisteredSchema } from './scan-schemas.ts';
@@ -92,18 +102,40 @@ export class LogReader {
     const { topic, wanted: requested, isCommittedOnly, owner } = step;
     const isolationLevel = isCommittedOnly ? 'read_committed' : 'read_uncommitted';
     const fetched = await fetchBatches(cluster, { topic, from: requested, isolationLevel, maxBytes });
+    const statuses = isCommittedOnly ? [] : await this.#statusesOf(cluster, step, fetched);
     const large = fetched.find(({ bytes }) => isBatchPrefix(bytes));
-    if (large === undefined) return this.#scanFetched(cluster, step, fetched);
+    if (large === undefined) return this.#scanFetched(cluster, step, fetched, statuses);
     // The fetch returned only the start of each large batch. To bound memory, this step reads one of them in full, and marks the
     // other partitions with a large batch to be read in a later step.
     const rest = fetched.map((range): FetchedRange => (isBatchPrefix(range.bytes) ? { ...range, kind: 'later' } : range));
     const reader = { cluster, owner, expectWanted: () => throwIfCancelled(step) };
     return this.#host.largeBatches.read({ ...large, topic, fromOffset: large.offset }, reader, (whole) =>
-      this.#scanFetched(cluster, step, rest.with(fetched.indexOf(large), whole)),
+      this.#scanFetched(cluster, step, rest.with(fetched.indexOf(large), whole), statuses),
     );
   }
 
-  async #scanFetched(cluster: Cluster, step: Step, fetched: readonly FetchedRange[]): Promise<SteppedPart[]> {
+  /** Finds the records of each fetched range that are not committed. */
+  async #statusesOf(cluster: Cluster, step: Step, fetched: readonly FetchedRange[]): Promise<StatusRange[][]> {
+    const { topic, owner } = step;
+    const largeReader = { cluster, owner, expectWanted: () => throwIfCancelled(step) };
+    const reader: StatusReader = { cluster, readLarge: (prefix, use) => this.#host.largeBatches.read(prefix, largeReader, use) };
+    const statuses: StatusRange[][] = [];
+    for (const { kind, partition, offset, bytes, end } of fetched) {
+      // A prefix does not tell where its batch ends. The batch has one status, which its first offset decides.
+      const last = isBatchPrefix(bytes) ? undefined : [...eachBatch(bytes)].at(-1);
+      const to = last === undefined ? offset + 1 : readBatchHeader(bytes, last).lastOffset + 1;
+      const ranges = kind === 'data' ? await readStatusRanges(reader, { topic, partition, from: offset, to }) : [];
+      statuses.push(ranges.map((range) => (range.status === 'unstable' ? { ...range, to: Math.max(to, end) } : range)));
+    }
+    return statuses;
+  }
+
+  async #scanFetched(
+    cluster: Cluster,
+    step: Step,
+    fetched: readonly FetchedRange[],
+    statuses: readonly StatusRange[][],
+  ): Promise<SteppedPart[]> {
     const {
       wanted: requested,
       isCommittedOnly: _isCommittedOnly,
@@ -115,7 +147,7 @@ export class LogReader {
     const { topic, isBackward } = request;
     const withData = requested.flatMap((range, i) => {
       const { kind, bytes, aborted } = fetched[i] as FetchedRange;
-      return kind === 'data' ? [{ ...range, bytes, aborted }] : [];
+      return kind === 'data' ? [{ ...range, bytes, aborted, statuses: statuses[i] ?? [] }] : [];
     });
     const scanned = withData.length === 0 ? [] : await this.#scanWithSchemas({ ...request, parts: withData }, step);
     const byPartition = new Map(scanned.map((part) => [part.partition, part]));

@@ -1,7 +1,7 @@
 /**
  * The offset range to read in each partition, and the cursor that carries those ranges from page to page.
  */
-import { listOffsets, type Cluster } from '@jackdaw/client';
+import { findOpenTransactions, listOffsets, type Cluster, type OpenTransaction } from '@jackdaw/client';
 import { badRequest, notFound } from '@jackdaw/http';
 import type { RecordQuery } from './query.ts';
 
@@ -48,6 +48,20 @@ export async function firstPositions(
     return { partition, from: Math.min(end, Math.max(start, chosen)), to: end };
   });
   return { isBackward: from === 'latest', stretches };
+}
+
+/** Returns the open transactions at which a read of these positions stops. */
+export async function openTransactionsAt(
+  cluster: Cluster,
+  topic: string,
+  { isCommittedOnly }: RecordQuery,
+  { stretches }: Positions,
+): Promise<OpenTransaction[]> {
+  if (!isCommittedOnly) return [];
+  return findOpenTransactions(
+    cluster,
+    stretches.map(({ partition }) => ({ topic, partition })),
+  );
 }
 
 /** Encodes the position of the next page. Returns null if nothing remains to be read. */

@@ -21,7 +21,7 @@ export interface RecordQuery {
 const maxPartition = 1_000_000;
 
 export function recordQueryOf(query: URLSearchParams): RecordQuery {
-  const isolation = query.get('isolation') ?? 'read_uncommitted';
+  const isolation = query.get('isolation') ?? 'read_committed';
   if (isolation !== 'read_uncommitted' && isolation !== 'read_committed') {
     throw badRequest(`invalid isolation=${isolation.slice(0, 40)}; use read_uncommitted or read_committed`);
   }

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { limitTable } from '@jackdaw/base';
 import {
   BatchReader,
+  withStatus,
   type ConsumedRecord,
   type FetchedBatch,
   type RecordContents,
@@ -75,7 +76,7 @@ export function scanBatch(
     if (isFull || isLate) return stopAt(position);
     const reader = BatchReader.at(batch.header, batch.records, position.start);
     const record = reader.record({ topic: request.topic, partition: part.partition }, contentsOf(reader));
-    const json = textOf(record, reader.cursor, scan);
+    const json = textOf(withStatus(record, part.statuses ?? []), reader.cursor, scan);
     room.text -= json.length;
     result.found.push({ offset: record.offset, timestamp: record.timestamp, json });
   }

@@ -1,7 +1,6 @@
 /** The request and the result of a scan (`scan.ts`). They pass between the broker's main thread and its scanning thread. */
-import type { AbortedTransaction } from '@jackdaw/client';
+import type { AbortedTransaction, SchemaName, StatusRange } from '@jackdaw/client';
 import type { WholeForm } from './record-forms.ts';
-import type { SchemaName } from '@jackdaw/client';
 import type { KnownSchemas } from './scan-schemas.ts';
 import type { UnevaluatedOffsets } from './unevaluated.ts';
 
@@ -22,6 +21,8 @@ export interface ScanPart {
   readonly bytes: Uint8Array;
   /** The aborted transactions whose records are skipped. If null, no records are skipped. */
   readonly aborted: readonly AbortedTransaction[] | null;
+  /** With read_uncommitted, the offsets whose records are not committed. */
+  readonly statuses?: readonly StatusRange[];
 }
 
 export interface ScanRequest {

@@ -15,11 +15,13 @@ export function shownMessage({
   key,
   value,
   headers,
-}: Pick<ConsumedRecord, keyof Message>): Message {
+  status,
+}: Pick<ConsumedRecord, Exclude<keyof Message, 'status'>> & Pick<Message, 'status'>): Message {
   return {
     partition,
     offset,
     timestamp,
+    ...(status !== undefined && { status }),
     key: shownBytes(key, maxHeaderBytes),
     value: shownBytes(value, maxValueBytes),
     headers: headers

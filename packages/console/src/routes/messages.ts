@@ -2,7 +2,14 @@
  * Routes that browse, tail, download and produce a topic's records.
  */
 import { Slices } from '@jackdaw/base';
-import { filterWarnings, timestampUnitWarning, type ProducerRecord, type RecordPart } from '@jackdaw/client';
+import {
+  filterWarnings,
+  openTransactionsHeader,
+  openTransactionsText,
+  timestampUnitWarning,
+  type ProducerRecord,
+  type RecordPart,
+} from '@jackdaw/client';
 import {
   ApiError,
   badRequest,
@@ -20,7 +27,7 @@ import { responseSent, JsonText, type Call, type Route } from '../http/call.ts';
 import { download, type DownloadFormat } from '../messages/download.ts';
 import type { SchemaLookup } from '../messages/log-reader.ts';
 import { expectOnline, skippedPartitionsOf } from '../messages/offline-partitions.ts';
-import { firstPositions, positionsOfCursor } from '../messages/positions.ts';
+import { firstPositions, openTransactionsAt, positionsOfCursor } from '../messages/positions.ts';
 import { recordQueryOf, type RecordQuery } from '../messages/query.ts';
 import { readPage } from '../messages/read-page.ts';
 import { tail } from '../messages/tail.ts';
@@ -61,6 +68,8 @@ export const messageRoutes: readonly Route[] = [
       const from = recordQuery.from === 'latest' ? 'earliest' : recordQuery.from;
       await withClient(async (cluster) => {
         const positions = await firstPositions(cluster, topic, { ...recordQuery, from });
+        const open = await openTransactionsAt(cluster, topic, recordQuery, positions);
+        if (open.length > 0) scope.response.setHeader(openTransactionsHeader, openTransactionsText(open));
         await download(cluster, logs, {
           topic,
           query: recordQuery,
@@ -119,10 +128,11 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
   const limit = wholeIn(query, 'limit', { min: 1, max: maxPage, fallback: 50 });
   const cursor = query.get('cursor') ?? '';
   const skipped = cursor === '' ? skippedPartitionsOf(state, recordQuery) : [];
-  const { messages, scanned, next, unevaluated } = await withClient(async (cluster) => {
+  const { messages, scanned, next, unevaluated, open } = await withClient(async (cluster) => {
     const positions =
       cursor === '' ? await firstPositions(cluster, topic, recordQuery, new Set(skipped)) : positionsOfCursor(cursor);
-    return await readPage(cluster, logs, {
+    const found = cursor === '' ? await openTransactionsAt(cluster, topic, recordQuery, positions) : [];
+    const page = await readPage(cluster, logs, {
       ...recordQuery,
       topic,
       positions,
@@ -131,6 +141,7 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
       scope,
       schemaOf: schemaLookupOf(call),
     });
+    return { ...page, open: found.map(({ partition, offset }) => ({ partition, offset })) };
   });
   const shown: string[] = [];
   const slices = new Slices('messages with schemas', host, { owner: scope.owner });
@@ -146,7 +157,13 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
     decodedLength += growth;
     shown.push(json);
   }
-  const rest = { scanned, next, ...(skipped.length > 0 && { offlinePartitions: skipped }), unevaluated };
+  const rest = {
+    scanned,
+    next,
+    ...(skipped.length > 0 && { offlinePartitions: skipped }),
+    ...(open.length > 0 && { openTransactions: open }),
+    unevaluated,
+  };
   return new JsonText(`{"messages":[${shown.join(',')}],${JSON.stringify(rest).slice(1)}`);
 }
 

@@ -41,6 +41,7 @@ export function instanceOptionsOf({ parameters, user, host }: Call, fields: Fiel
     timeoutMs: Math.min(maxTimeoutMs, whole(fields, 'consumer.request.timeout.ms', defaultTimeoutMs)),
     source: {
       groupId: group,
+      isolationLevel: 'read_committed',
       autoCommit: choice(fields, 'auto.commit.enable', ['true', 'false']) === 'true',
       ...((fields['auto.offset.reset'] ?? null) !== null && {
         autoOffsetReset: choice(fields, 'auto.offset.reset', ['latest', 'earliest', 'none']),

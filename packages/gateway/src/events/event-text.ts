@@ -8,6 +8,7 @@ import { ApiError } from '@jackdaw/http';
 import { RestError } from '../http/rest-error.ts';
 import { base64Of } from '../json/json-text.ts';
 import { decodeData, type DataFormat } from '../records/data-formats.ts';
+import { statusMember } from '../records/record-statuses.ts';
 import type { SchemaCodecs } from '../records/schema-codecs.ts';
 
 export interface ShownFormats {
@@ -21,7 +22,7 @@ export async function eventText(record: ConsumedRecord, id: string, shown: Shown
   const { partition, offset, timestamp, headers } = record;
   const shownHeaders = headers.map(({ key: name, value }) => ({ name, value: value === null ? null : base64Of(value) }));
   const parts = [
-    `"partition":${partition},"offset":${offset},"timestamp":${timestamp}`,
+    `"partition":${partition},"offset":${offset},"timestamp":${timestamp}${statusMember(record)}`,
     await dataText('key', record, { format: shown.key, shown }),
     await dataText('value', record, { format: shown.value, shown }),
     `"headers":${JSON.stringify(shownHeaders)}`,

@@ -21,6 +21,7 @@ import { responseSent, type Call, type Route } from '../http/call.ts';
 import { restProblemOf, type RestProblem } from '../http/rest-error.ts';
 import { isPrefetchFull, type PrefetchBuffer, type RecordPosition } from '../records/prefetch-buffers.ts';
 import { topicOf } from '../topics/find-topic.ts';
+import { markRecords } from '../records/record-statuses.ts';
 import { eventQueryOf, type EventQuery } from './event-query.ts';
 import { eventText } from './event-text.ts';
 import { positionText } from './positions.ts';
@@ -147,7 +148,7 @@ class Following {
           this.#assign(consumer);
         }
         const polled = await this.#poll(consumer, buffer);
-        if (polled.length === 0) await this.#writePosition();
+        if (polled.length === 0) await this.#writePosition(this.#describeOpenTransactions(consumer));
         // Many streams receive records at the same moment. Schedule them like new requests, so that they cannot starve other
         // requests.
         else await scope.nextTurn('start');
@@ -176,7 +177,8 @@ class Following {
     for (;;) {
       try {
         const rewinds = this.#rewinds;
-        const records = await consumer.poll(heartbeatMs);
+        let records = await consumer.poll(heartbeatMs);
+        if (this.#query.isolationLevel === 'read_uncommitted') records = await markRecords(this.#call, this.#cluster, records);
         // If the buffer was evicted during the poll, discard the result. The rewind fetches these records again, and they must
         // not be sent twice.
         if (rewinds !== this.#rewinds && records.length > 0) {
@@ -283,8 +285,13 @@ class Following {
   }
 
   /** Sends the position as an event, because browsers do not expose SSE comments to pages. */
-  async #writePosition(): Promise<void> {
-    await this.#write(`event: position\nid: ${this.#position}\ndata: {}\n\n`);
+  async #writePosition(data = {}): Promise<void> {
+    await this.#write(`event: position\nid: ${this.#position}\ndata: ${JSON.stringify(data)}\n\n`);
+  }
+
+  #describeOpenTransactions({ openTransactions }: Consumer): object {
+    if (openTransactions.length === 0) return {};
+    return { open_transactions: openTransactions.map(({ partition, offset }) => ({ partition, offset })) };
   }
 
   async #write(text: string): Promise<void> {

@@ -4,7 +4,7 @@ import { restCodes, RestError } from './rest-error.ts';
 export type IsolationLevel = 'read_uncommitted' | 'read_committed';
 
 export function isolationIn(query: URLSearchParams): IsolationLevel {
-  return oneOf(query, 'isolation', ['read_uncommitted', 'read_committed']);
+  return oneOf(query, 'isolation', ['read_committed', 'read_uncommitted']);
 }
 
 /** The first choice is the default. */

@@ -2,7 +2,17 @@
  * `GET /topics/T/partitions/P/records?offset=0`: reads from an offset without a consumer. This is Redpanda's extension of the
  * API.
  */
-import { fetchBatches, KafkaError, listOffsets, sleepUnlessAborted, type Cluster, type ConsumedRecord } from '@jackdaw/client';
+import {
+  fetchBatches,
+  findOpenTransactions,
+  KafkaError,
+  listOffsets,
+  openTransactionsHeader,
+  openTransactionsText,
+  sleepUnlessAborted,
+  type Cluster,
+  type ConsumedRecord,
+} from '@jackdaw/client';
 import { wholeIn } from '@jackdaw/http';
 import { int32Max } from '@jackdaw/protocol';
 import { type RouteResponse, type Call, type Route } from '../http/call.ts';
@@ -12,6 +22,7 @@ import { queryNameCheck } from '../http/query-names.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { partitionIn, topicOf } from '../topics/find-topic.ts';
 import { rowsOf } from './record-rows.ts';
+import { markRecords } from './record-statuses.ts';
 
 const expectQueryNames = queryNameCheck('offset', 'timeout', 'max_bytes', 'isolation');
 
@@ -54,7 +65,13 @@ async function readPartition(call: Call): Promise<RouteResponse> {
     timeoutMs: timeoutIn(query, 0),
     isolationLevel: isolationIn(query),
   };
-  const records = await withClient((cluster) => readFrom(call, cluster, params));
+  const records = await withClient(async (cluster) => {
+    const found = await readFrom(call, cluster, params);
+    if (params.isolationLevel === 'read_uncommitted') return markRecords(call, cluster, found);
+    const open = found.length === 0 ? await findOpenTransactions(cluster, [params]) : [];
+    if (open.length > 0) call.response.setHeader(openTransactionsHeader, openTransactionsText(open));
+    return found;
+  });
   return (await rowsOf(call, records, format)).response;
 }
 

@@ -7,6 +7,7 @@ import type { RouteResponse, Call } from '../http/call.ts';
 import { mediaTypeOf } from '../http/media-types.ts';
 import { RestError } from '../http/rest-error.ts';
 import { decodeData, type DataFormat, type DataSource } from './data-formats.ts';
+import { statusMember } from './record-statuses.ts';
 
 /** The response size limit. Escaping and schemas can make the JSON many times larger than the records. */
 const maxRowsBytes = 8 * 1024 * 1024;
@@ -68,5 +69,6 @@ async function rowOf(
   const source = { record: `the record ${location}`, slices, schemas, isConfluentRoute: true };
   const keyText = await decodeData(format, record, 'key', { what: `the key ${location}`, ...source });
   const valueText = await decodeData(format, record, 'value', { what: `the value ${location}`, ...source });
-  return `{"topic":${JSON.stringify(topic)},"key":${keyText},"value":${valueText},"partition":${partition},"offset":${offset}}`;
+  const position = `"partition":${partition},"offset":${offset}`;
+  return `{"topic":${JSON.stringify(topic)},"key":${keyText},"value":${valueText},${position}${statusMember(record)}}`;
 }

@@ -14,7 +14,8 @@ const valuesPerSchema = 20;
 const known: readonly KnownDifference[] = [
   [
     'Java prints some floats with more digits, and Jackdaw prints the shortest decimal for the same float',
-    ({ kind, ours, theirs }) => kind !== 'encode' && differOnlyInNumbers(ours, theirs, (a, b) => Math.fround(a) === Math.fround(b)),
+    ({ kind, ours, theirs }) =>
+      kind !== 'encode' && differOnlyInNumbers(ours, theirs, (a, b) => Math.fround(a) === Math.fround(b)),
   ],
   [
     'Jackdaw prints one float with another digit, because a parser that rounds to a double first would change it',
