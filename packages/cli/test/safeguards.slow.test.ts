@@ -127,6 +127,13 @@ test('produce names the line that is too large', async () => {
   assert.match((await run('produce small', `a\n${'x'.repeat(2_000_000)}\n`)).stderr, /line 2: /);
 });
 
+test('produce writes a record as large as its topic allows, unless max.request.size is lower', async () => {
+  await cluster.createTopic('large', { configs: { 'max.message.bytes': '3000000' } });
+  const line = `${'x'.repeat(2_000_000)}\n`;
+  assert.equal((await run('produce large', line)).code, 0);
+  assert.match((await run('produce large -X max.request.size=1000000', line)).stderr, /maximum request size is 1000000/);
+});
+
 test("a test cluster's registry keeps its URL across a restart", async () => {
   const url = cluster.schemaRegistryUrl;
   await cluster.broker(1).kill();

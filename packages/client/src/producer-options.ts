@@ -15,6 +15,8 @@ export interface ProducerOptions {
   readonly batchSizeBytes?: number;
   /** The maximum size of a request. Default 1 MiB. */
   readonly maxRequestSizeBytes?: number;
+  /** A larger record is rejected. Defaults to `maxRequestSizeBytes`, above which a record gets a request of its own. */
+  readonly maxRecordSizeBytes?: number;
   /** Requests in flight to one broker; default 5. */
   readonly maxInFlight?: number;
   readonly compression?: CompressionName;

@@ -32,6 +32,7 @@ export interface ResolvedProducerOptions {
   readonly lingerMs: number;
   readonly batchSizeBytes: number;
   readonly maxRequestSizeBytes: number;
+  readonly maxRecordSizeBytes: number;
   readonly maxInFlight: number;
   readonly compression: CompressionName;
   readonly deliveryTimeoutMs: number;

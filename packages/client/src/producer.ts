@@ -104,9 +104,9 @@ export class Producer {
   #append(record: ProducerRecord, topic: TopicMetadata): Promise<Delivery> {
     return new Promise((resolve, reject) => {
       const pending = toPending(record, this.#platform.clock.wallMs(), { resolve, reject });
-      if (pending.sizeBytes > this.#options.maxRequestSizeBytes) {
+      if (pending.sizeBytes > this.#options.maxRecordSizeBytes) {
         const text =
-          `the record has ${pending.sizeBytes} bytes, but the maximum request size is ` + `${this.#options.maxRequestSizeBytes}`;
+          `the record has ${pending.sizeBytes} bytes, but the maximum request size is ` + `${this.#options.maxRecordSizeBytes}`;
         reject(new KafkaError(ErrorCode.MESSAGE_TOO_LARGE, text));
         return;
       }
@@ -204,6 +204,7 @@ export function resolveProducerOptions(options: ProducerOptions): ResolvedProduc
     lingerMs: options.lingerMs ?? 0,
     batchSizeBytes: options.batchSizeBytes ?? 16_384,
     maxRequestSizeBytes: options.maxRequestSizeBytes ?? 1_048_576,
+    maxRecordSizeBytes: options.maxRecordSizeBytes ?? options.maxRequestSizeBytes ?? 1_048_576,
     maxInFlight,
     compression: options.compression ?? 'none',
     deliveryTimeoutMs: options.deliveryTimeoutMs ?? 120_000,

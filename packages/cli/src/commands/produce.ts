@@ -81,7 +81,7 @@ export const command = defineCommand({
     );
     const times = { lingerMs: Number(args.linger ?? 5), timeoutMs: context.timeoutMs };
     const options = producerOptions(args.compression ?? 'none', args.acks ?? 'all', times);
-    const producer = await openSink(cluster, options, args['transactional-id']);
+    const producer = await openSink(cluster, { ...options, ...sizeOptions(context.properties) }, args['transactional-id']);
     const reader = readerOptions(args);
     for (const warning of reader.warnings) context.out.warn(warning);
     const base = { topic, ...(args.partition === undefined ? {} : { partition: args.partition }) };
@@ -137,6 +137,15 @@ function producerOptions(compression: string, acks: string, times: { lingerMs: n
     deliveryTimeoutMs: times.timeoutMs,
     batchSizeBytes: 128 * 1024,
   };
+}
+
+/** Unless the user sets `max.request.size`, the topic's `max.message.bytes` decides how large a record may be. */
+function sizeOptions(properties: ReadonlyMap<string, string>): ProducerOptions {
+  const size = properties.get('max.request.size')?.trim() ?? '';
+  // Leave room for the headers of the batch and the request. A broker closes the connection after a request above 100 MiB.
+  if (size === '') return { maxRecordSizeBytes: 99 * 1024 * 1024 };
+  if (/^[1-9]\d*$/.test(size)) return { maxRequestSizeBytes: Number(size) };
+  throw new UsageError(`max.request.size is ${JSON.stringify(size)}, but must be a positive number of bytes`);
 }
 
 interface Source extends ReaderOptions {
