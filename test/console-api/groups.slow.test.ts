@@ -58,6 +58,15 @@ test('offsets can be reset to every kind of target, and a dry run changes nothin
   );
 });
 
+test('a reset of all topics includes their partitions without a commit, unless it is a shift', async () => {
+  const changedBy = async (body: object): Promise<number[]> =>
+    (await api.send<{ changes: OffsetChange[] }>('POST', '/groups/partial/offsets', body)).changes.map((one) => one.partition);
+  assert.deepEqual(await changedBy({ topic: 'orders', partitions: [1], to: 'end' }), [1]);
+  assert.deepEqual(await changedBy({ to: '-5' }), [1]);
+  assert.deepEqual(await changedBy({ to: 'start' }), [0, 1, 2]);
+  await api.send('DELETE', '/groups/partial', { name: 'partial' });
+});
+
 test('a group with members shows their assignments and cannot be reset or deleted', async () => {
   const consumer = new GroupConsumer(await cluster.client(), {
     groupId: 'live',

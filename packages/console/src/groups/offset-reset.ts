@@ -13,7 +13,7 @@ import { ApiError, badRequest, notFound } from '@jackdaw/http';
 import { timeOf } from '../messages/query.ts';
 
 export interface ResetRequest {
-  /** If null, all partitions with a committed offset are reset. */
+  /** If null, all topics in which the group has a committed offset are reset. */
   readonly topic: string | null;
   readonly partitions: readonly number[] | null;
   /** The reset target: `start`, `end`, an offset, `@` followed by a time, or a shift (`+N` or `-N`). */
@@ -23,7 +23,9 @@ export interface ResetRequest {
 export async function planReset(cluster: Cluster, groupId: string, request: ResetRequest): Promise<PlannedReset[]> {
   const { topic, partitions, to } = request;
   const target = targetOf(to);
-  const requested = await (topic === null ? fetchGroupPositions(cluster, groupId) : partitionsOf(cluster, topic, partitions));
+  const requested = await (topic === null
+    ? partitionsOfGroup(cluster, groupId, target)
+    : partitionsOf(cluster, topic, partitions));
   if (requested.length === 0) throw notFound(`group ${groupId} has no committed offsets; specify a topic`);
   return planOffsetReset(cluster, groupId, requested, target);
 }
@@ -71,6 +73,14 @@ function targetOf(to: string): ResetTarget {
   if (/^[+-]\d{1,15}$/.test(to)) return { kind: 'shift', by: Number(to), defaultsToEnd: true };
   if (to.startsWith('@')) return { kind: 'timestamp', timestamp: timeOf(to) };
   throw badRequest(`invalid reset target "${to.slice(0, 60)}"; use start, end, an offset, +N, -N, or @ followed by a time`);
+}
+
+async function partitionsOfGroup(cluster: Cluster, groupId: string, target: ResetTarget): Promise<TopicPartition[]> {
+  const committed = await fetchGroupPositions(cluster, groupId);
+  // A partition without a committed offset would be shifted from its end, so the group would skip its records.
+  if (target.kind === 'shift') return committed;
+  const topics = [...new Set(committed.map(({ topic }) => topic))];
+  return (await Promise.all(topics.map((topic) => partitionsOf(cluster, topic, null)))).flat();
 }
 
 async function partitionsOf(cluster: Cluster, name: string, chosen: readonly number[] | null): Promise<TopicPartition[]> {
