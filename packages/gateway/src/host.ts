@@ -74,6 +74,8 @@ export interface GatewayHost extends ClientsHost {
   /** Returns −1 if the quorum has no leader or its leader is a controller-only node. */
   controllerId(): number;
   isInternalTopic(name: string): boolean;
+  /** Returns the topic's `max.message.bytes`. */
+  maxMessageBytes(topic: string): number;
   /** The listener whose address is reported for each broker. If null, the first listener is used. */
   readonly shownListener: string | null;
   /** This port's external URL, without a trailing slash. If null, the request's Host header is used. */

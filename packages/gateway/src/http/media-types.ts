@@ -27,6 +27,10 @@ export function sentFormat({ headers }: IncomingMessage): DataFormat {
   throw new RestError(restCodes.unsupportedMediaType, `The content type is ${type.slice(0, 100) || 'missing'}; ${remedy}`);
 }
 
+export function isPlainJson({ headers }: IncomingMessage): boolean {
+  return typeIn(headers['content-type'] ?? '') === plainJson;
+}
+
 /**
  * Checks the content type of a request without records. Non-JSON types are rejected, because a cross-site page could send them
  * without a CORS preflight.

@@ -2,11 +2,12 @@
  * `POST /topics/T` and `/topics/T/partitions/P`: produces a list of records. The response has an offset or an error for each.
  */
 import { Slices } from '@jackdaw/base';
-import type { Cluster, ProducerRecord } from '@jackdaw/client';
+import type { Cluster, ProducerRecord, RecordContents } from '@jackdaw/client';
 import { readBody } from '@jackdaw/http';
+import { encodeBatch } from '@jackdaw/protocol';
 import type { StoredSchema } from '@jackdaw/schemas';
 import type { RouteResponse, Call, Route } from '../http/call.ts';
-import { sentFormat } from '../http/media-types.ts';
+import { isPlainJson, mediaTypeOf, sentFormat } from '../http/media-types.ts';
 import { restProblemOf, restCodes, RestError, statusOf } from '../http/rest-error.ts';
 import { textIn } from '../json/json-cursor.ts';
 import { schemaTypes, type DataFormat, type PlainFormat } from '../records/data-formats.ts';
@@ -23,6 +24,9 @@ interface RecordResult {
   readonly error_code: number | null;
   readonly error: string | null;
 }
+
+/** An upper bound of what a batch adds to the key and value of its only record. */
+const maxFramingBytes = 100;
 
 export const produceRoutes: readonly Route[] = [
   { method: 'POST', path: '/topics/:topic', handle: produce },
@@ -49,6 +53,7 @@ async function produce(call: Call): Promise<RouteResponse> {
     const key = record.key === null ? null : await writers.key.write(record.key, slices);
     const value = record.value === null ? null : await writers.value.write(record.value, slices);
     expectReadableSize({ key, value, headers: [] });
+    expectFitsTopic(call, { key, value }, encoded.length);
     const cost = sendCostOf((key?.length ?? 0) + (value?.length ?? 0));
     if (!call.scope.tryReserve(cost)) await call.scope.reserveSoon(cost);
     encoded.push({ topic: call.parameters['topic'] ?? '', key, value, ...(target !== null && { partition: target }) });
@@ -56,6 +61,18 @@ async function produce(call: Call): Promise<RouteResponse> {
   call.scope.tryReserveAhead(0);
   // Send only now that every record has been encoded, so that nothing is written unless all records are valid.
   return responseOf(await call.withClient((cluster) => send(call, cluster, { encoded, slices })), writers);
+}
+
+/** Rejects the request if the topic would reject this record, so that the other records are not written without it. */
+function expectFitsTopic({ host, parameters, may }: Call, { key, value }: Omit<RecordContents, 'headers'>, index: number): void {
+  const topic = parameters['topic'] ?? '';
+  const maxBytes = host.maxMessageBytes(topic);
+  // A user who may not write gets the broker's denial instead.
+  if ((key?.length ?? 0) + (value?.length ?? 0) + maxFramingBytes <= maxBytes || !may('WRITE', topic)) return;
+  const batchBytes = encodeBatch({ records: [{ key, value, timestamp: 0 }] }, host.codecs).length;
+  if (batchBytes <= maxBytes) return;
+  const sizes = `records[${index}] takes ${batchBytes} bytes, but the topic's max.message.bytes is ${maxBytes}`;
+  throw new RestError(restCodes.tooLarge, `${sizes}, so no record was written; send a smaller record, or raise that config`);
 }
 
 async function send(
@@ -82,11 +99,15 @@ async function send(
   return Promise.all(results);
 }
 
-/** Builds the response. An authorization failure sets the HTTP status in addition to the per-record errors. */
+/**
+ * Builds the response. As in the REST Proxy, a request that was written in part has status 200. If no record was written, or the
+ * user is not authorized, that error sets the HTTP status in addition to the per-record errors.
+ */
 function responseOf(offsets: readonly RecordResult[], { key, value }: RecordWriters): RouteResponse {
   const denied = offsets.find(({ error_code: code }) => code === restCodes.forbidden || code === restCodes.unauthenticated);
-  const problem = denied === undefined ? {} : { error_code: denied.error_code, message: denied.error };
-  const status = denied === undefined ? 200 : statusOf(denied.error_code ?? restCodes.forbidden);
+  const failure = denied ?? (offsets.every(({ error_code: code }) => code !== null) ? offsets[0] : undefined);
+  const problem = failure === undefined ? {} : { error_code: failure.error_code, message: failure.error };
+  const status = statusOf(failure?.error_code ?? 200);
   const schemas = { key_schema_id: key.schema?.id ?? null, value_schema_id: value.schema?.id ?? null };
   return { status, text: JSON.stringify({ ...problem, offsets, ...schemas }) };
 }
@@ -103,14 +124,20 @@ async function writersFor(call: Call, format: DataFormat, request: RecordRequest
 }
 
 async function writerFor(
-  { schemas, parameters }: Call,
+  { schemas, parameters, request: httpRequest }: Call,
   part: 'key' | 'value',
   { format, request }: { readonly format: DataFormat; readonly request: RecordRequest },
 ): Promise<DataWriter> {
   const type = schemaTypes.get(format);
-  // As in the REST Proxy, the schema fields are ignored unless the content type names a format with a schema.
-  if (type === undefined) return plainWriter(format as PlainFormat);
   const [id, text, message] = ['schema_id', 'schema', 'message_name'].map((name) => request.schemas.get(`${part}_${name}`));
+  if (type === undefined) {
+    // As in the REST Proxy, the schema fields are ignored if the client has chosen a format without a schema. `application/json`
+    // chooses nothing, and the data would be stored in a form that the schema's readers cannot decode.
+    if ((id === undefined && text === undefined) || !isPlainJson(httpRequest)) return plainWriter(format as PlainFormat);
+    const problem = `The request has a ${part} schema, which application/json does not use`;
+    const remedy = `send the content type ${mediaTypeOf('avro')}, or that for jsonschema or protobuf`;
+    throw new RestError(restCodes.unsupportedMediaType, `${problem}; ${remedy}`);
+  }
   const subject = `${parameters['topic']}-${part}`;
   const writerOf = (schema: StoredSchema): DataWriter =>
     schemaWriter(message === undefined ? schema : { ...schema, message: nameIn(message, `${part}_message_name`) }, schemas);

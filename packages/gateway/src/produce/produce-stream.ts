@@ -3,6 +3,9 @@
  *
  * An error in one record is reported in its response, and the stream continues. An error that affects all records, such as a
  * missing ACL, rejects the request. If the user is deleted or loses the ACL later, the stream ends with that error.
+ *
+ * A request with a Content-Length is not interactive, so its status waits for the first record that is written. If there is none,
+ * the first error becomes the status.
  */
 import { Slices } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';
@@ -22,6 +25,9 @@ import { streamedRecordOf, type StreamedData, type StreamedRecord } from './stre
 /** The estimated object overhead of one header. */
 const headerOverheadBytes = 200;
 
+/** A request whose first records all fail gets status 200 after this many, because their errors take memory. */
+const maxHeldErrors = 100;
+
 export const streamRoutes: readonly Route[] = [
   { method: 'POST', path: '/v3/clusters/:cluster/topics/:topic/records', handle: produceStream },
 ];
@@ -40,13 +46,19 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
   const { 'content-length': length, 'transfer-encoding': coding } = request.headers;
   if (coding === undefined && Number(length ?? 0) === 0) throw noRecords();
   const count = await writablePartitions(call);
-  // Send the response headers at once, because some clients wait for them before sending records. If the user lacks WRITE, hold
-  // them back, so that the broker's denial of the first record sets the HTTP status.
-  if (may('WRITE', topic)) {
-    begin(call);
-    scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
-  }
   const responses = new OrderedResponses(scope);
+  /** The errors of the records before the response has begun. */
+  const heldErrors: unknown[] = [];
+  const begin = (): void => {
+    response.writeHead(200, { 'content-type': plainJson, 'cache-control': 'no-store' });
+    response.flushHeaders();
+    scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
+    for (const error of heldErrors.splice(0)) responses.add(Promise.resolve(errorText(call, error)), 0);
+  };
+  // Send a stream's response headers at once, because some clients wait for them before sending records. If the user lacks WRITE,
+  // hold them back, so that the broker's denial of the first record sets the HTTP status.
+  const mayWrite = may('WRITE', topic);
+  if (mayWrite && coding !== undefined) begin();
   await withClient(async (cluster) => {
     const stream = new JsonStream(maxRecordBytes, scope);
     const slices = new Slices('records of a stream over HTTP', host, { owner: call.scope.owner });
@@ -58,12 +70,18 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
           if (slices.isOver) await new Promise<void>(slices.next);
           // Records are sent one after another, so that they keep their order.
           const sent = await send(call, cluster, { bytes, count, slices, responses });
-          if (!response.headersSent) {
-            await sent.response;
-            begin(call);
-            scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
-          }
           isEmpty = false;
+          if (!response.headersSent) {
+            try {
+              await sent.response;
+            } catch (error) {
+              if (!mayWrite) throw error;
+              scope.release(sent.reservedBytes);
+              if (heldErrors.push(error) >= maxHeldErrors) begin();
+              continue;
+            }
+            begin();
+          }
           responses.add(
             sent.response.catch((error: unknown) => errorText(call, error)),
             sent.reservedBytes,
@@ -73,6 +91,7 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
       }
       stream.expectEnd();
       if (isEmpty) throw noRecords();
+      if (heldErrors.length > 0) throw heldErrors[0];
     } catch (error) {
       if (!response.headersSent) throw error;
       responses.add(Promise.resolve(errorText(call, error)), 0);
@@ -84,11 +103,6 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
 
 function noRecords(): RestError {
   return new RestError(restCodes.invalidPayload, 'Payload error. Request body is empty. Data is required.');
-}
-
-function begin({ response }: Call): void {
-  response.writeHead(200, { 'content-type': plainJson, 'cache-control': 'no-store' });
-  response.flushHeaders();
 }
 
 interface Sent {

@@ -62,6 +62,7 @@ function gatewayHostOf(parts: GatewayParts): GatewayHost {
     cluster: image,
     controllerId: () => controllerFor(services, [...image().brokers.values()].filter(({ fenced }) => !fenced).map(idOf)),
     isInternalTopic: (name) => isBrokerTopic(services.image(), name),
+    maxMessageBytes: (topic) => services.topicConfigs.of(topic).maxMessageBytes,
     shownListener: config.interBrokerListenerName ?? config.listeners[0]?.name ?? null,
     publicUrl: null,
     topicPattern: (text, user) => compileTopicPattern(text, { patterns: services.patterns, owner: ownerOf(user), topicNames }),

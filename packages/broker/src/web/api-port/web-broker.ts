@@ -3,7 +3,17 @@ import type { BrokerFeatures, BrokerServices } from '../../api/dispatch/broker-s
 
 export interface WebBroker extends Pick<
   BrokerServices,
-  'nodeId' | 'config' | 'image' | 'controllerId' | 'clusterId' | 'codecs' | 'credentials' | 'access' | 'patterns' | 'limits'
+  | 'nodeId'
+  | 'config'
+  | 'image'
+  | 'controllerId'
+  | 'clusterId'
+  | 'codecs'
+  | 'credentials'
+  | 'access'
+  | 'patterns'
+  | 'limits'
+  | 'topicConfigs'
 > {
   readonly features: Pick<BrokerFeatures, 'registry' | 'usage'>;
 }
