@@ -6,6 +6,8 @@
  */
 import { errorMessageOf } from '@jackdaw/base';
 import {
+  csvHeader,
+  csvRowOf,
   filterWarnings,
   listOffsets,
   listTopics,
@@ -23,6 +25,7 @@ import { printRecords } from '../consume/print-records.ts';
 import { openRanges } from '../consume/range-source.ts';
 import { openGroup, openPartitions, type RecordSource, type SourceOptions } from '../consume/record-source.ts';
 import { openShare, shareChoiceOf } from '../consume/share-source.ts';
+import { markedSource, openTransactionWarnings, withStatusWarnings } from '../consume/transaction-warnings.ts';
 import { exitCodes, MissingName, UsageError } from '../failure.ts';
 import { flag, integer, namesFrom, repeated, text } from '../input/options.ts';
 import { watchTopics } from '../input/pin-topics.ts';
@@ -40,7 +43,7 @@ import {
   terminalWriter,
   type RecordWriter,
 } from '../output/record-format.ts';
-import { registryOption } from '../schema/registry-client.ts';
+import { decoderOptions } from '../schema/decoder-options.ts';
 import { SchemaDecoder } from '../schema/schema-decoder.ts';
 
 export const command = defineCommand({
@@ -64,10 +67,10 @@ export const command = defineCommand({
       .option('range', repeated('Read only these offsets, such as 0:17-42,2:5, in timestamp order, and exit'))
       .option(
         'isolation-level',
-        text('isolation-level', 'read_uncommitted (default) or read_committed; overrides isolation.level'),
+        text('isolation-level', 'read_committed (default) or read_uncommitted; overrides isolation.level'),
       )
       .option('raw', flag('Print the stored bytes: do not decode schemas, or escape control characters on a terminal'))
-      .option('schema-registry', registryOption)
+      .options(decoderOptions)
       .option('formatter-property', { ...repeated('print.key=true, print.offset=true, key.separator=…'), alias: 'property' }),
   run: async (args, context) => {
     if (args.exit && args.group !== undefined)
@@ -75,16 +78,17 @@ export const command = defineCommand({
     const share = shareChoiceOf({ ...args });
     const names = namesFrom(args.topics, args.topic);
     if (names.length === 0 && args.include === undefined) throw new MissingName('topic');
-    const isolationLevel = args['isolation-level'] ?? configuredIsolationLevel(context.properties);
+    const requestedLevel = args['isolation-level'] ?? configuredIsolationLevel(context.properties);
+    const isolationLevel = requestedLevel ?? 'read_committed';
     if (isolationLevel !== 'read_uncommitted' && isolationLevel !== 'read_committed')
       throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
-    if (share !== null && isolationLevel === 'read_committed')
+    if (share !== null && requestedLevel !== undefined)
       context.out.warn('--share ignores isolation.level: set the group config share.isolation.level instead');
     const ranges = parseOffsetRanges(args);
     const search = searchFor(args.contains ?? '');
     const expression =
       args.match === undefined ? null : await ExpressionFilter.compile(args.match, (text) => context.out.warn(text));
-    const csv = args.format === 'csv' ? await loadCsv(context) : null;
+    const csv = args.format === 'csv' ? csvFormat(context) : null;
     const range = parseOffsetRange(args.offset ?? (args['from-beginning'] ? 'start' : 'end'));
     for (const warning of [...filterWarnings(args, '--match'), ...warningsOfRange(range)]) context.out.warn(warning);
     const cluster = await context.connect({ withCodecs: true });
@@ -98,22 +102,30 @@ export const command = defineCommand({
       }
       return args.group === undefined ? openPartitions(setup) : openGroup(setup, args.group);
     };
-    const decoder = new SchemaDecoder(context, args['schema-registry']);
+    const decoder = new SchemaDecoder(context, args);
     const findReplaced = args.exit ? await watchTopics(cluster, topics) : null;
-    const stored = await (ranges === null ? open() : openRanges(setup, ranges));
+    const opened = await (ranges === null ? open() : openRanges(setup, ranges));
+    const isMarking = share === null && isolationLevel === 'read_uncommitted';
+    const stored = isMarking ? markedSource(cluster, opened) : opened;
     const source = args.raw && search === null && expression === null ? stored : decoder.source(stored);
     for (const warning of source.warnings) context.out.warn(warning);
     const plain =
       csv?.write ?? recordWriter(context, { format: args.format, properties: args['formatter-property'] ?? [], decoder });
     const write = context.out.isTerminal ? terminalWriter(plain) : plain;
+    const writeRecord = args.raw ? plain : (record: ConsumedRecord) => write(decoder.shown(record));
     const printer = {
-      write: args.raw ? plain : (record: ConsumedRecord) => write(decoder.shown(record)),
+      write:
+        isMarking && csv === null && !isJsonFormat(context, args.format) ? withStatusWarnings(writeRecord, warn) : writeRecord,
       matches: (record: ConsumedRecord) => {
         if (search === null && expression === null) return true;
         const shown = decoder.shown(record);
-        return (search?.matches(shown) ?? true) && (expression?.matches(shown) ?? true);
+        return (search?.matches(shown) ?? true) && (expression?.matches(shown, decoder.isJson) ?? true);
       },
     };
+    const findOpen = async (): Promise<string[]> =>
+      share === null && !isMarking ? openTransactionWarnings(cluster, { topics, partitions: source.partitions, ranges }) : [];
+    const isBounded = args.exit || ranges !== null;
+    const openAtStart = isBounded ? await findOpen() : [];
     const ends = source.ends ?? (args.exit ? await endOffsets(setup, source.partitions) : undefined);
     const limits = {
       maxMessages,
@@ -123,7 +135,15 @@ export const command = defineCommand({
     };
     const whenWaiting = waitingText({ group: args.group, isFromEnd: range.start === 'latest' && ranges === null });
     if (csv !== null) context.out.raw(csv.header);
-    const count = await printRecords(context, { source, printer, limits, whenWaiting });
+    const count = await printRecords(context, {
+      source,
+      printer,
+      limits,
+      whenWaiting,
+      explainIdle: isBounded ? undefined : findOpen,
+    });
+    if (count < maxMessages && !context.signal.aborted && !context.outputClosed.aborted)
+      for (const text of openAtStart) warn(text);
     expression?.reportTotal();
     if (context.out.format === 'kafka') context.out.note(`Processed a total of ${count} messages`);
     const replaced = context.signal.aborted ? undefined : await findReplaced?.();
@@ -162,10 +182,9 @@ function partitionNumbers(given: readonly string[] | undefined): number[] | unde
     });
 }
 
-async function loadCsv({ out }: Context): Promise<{ readonly header: string; readonly write: RecordWriter }> {
+function csvFormat({ out }: Context): { readonly header: string; readonly write: RecordWriter } {
   if (out.format === 'json' || out.format === 'ndjson')
     throw new UsageError(`--format csv cannot be combined with --output ${out.format}`, 'remove one of them');
-  const { csvHeader, csvRowOf } = await import('@jackdaw/client/csv');
   return { header: csvHeader, write: (record) => Buffer.from(csvRowOf(record)) };
 }
 
@@ -176,12 +195,15 @@ interface WriterChoice {
 }
 
 function recordWriter(context: Context, { format, properties, decoder }: WriterChoice): RecordWriter {
-  if (format === 'json' || format === 'ndjson' || ['json', 'ndjson'].includes(context.out.format))
-    return jsonWriter(decoder.isJson);
+  if (isJsonFormat(context, format)) return jsonWriter(decoder.isJson);
   if (format !== undefined) return formatWriter(format);
   const given = parsePairs(properties, '--formatter-property');
   for (const warning of unknownNames(given.keys(), formatterProperties, '--formatter-property')) context.out.warn(warning);
   return kafkaWriter(unescapeValues(given, formatterSeparators));
+}
+
+function isJsonFormat({ out }: Context, format: string | undefined): boolean {
+  return [format, out.format].some((name) => name === 'json' || name === 'ndjson');
 }
 
 function searchFor(text: string): RecordSearch | null {
@@ -192,9 +214,10 @@ function searchFor(text: string): RecordSearch | null {
   }
 }
 
-function configuredIsolationLevel(properties: ReadonlyMap<string, string>): string {
+function configuredIsolationLevel(properties: ReadonlyMap<string, string>): string | undefined {
   const configured = properties.get('isolation.level')?.trim() ?? '';
-  const level = configured === '' ? 'read_uncommitted' : configured.toLowerCase();
+  if (configured === '') return undefined;
+  const level = configured.toLowerCase();
   if (level === 'read_uncommitted' || level === 'read_committed') return level;
   throw new UsageError(`isolation.level is ${JSON.stringify(configured)}, but must be read_uncommitted or read_committed`);
 }

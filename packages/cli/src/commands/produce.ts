@@ -16,6 +16,7 @@ import { eachLine, withoutByteOrderMark } from '../input/lines.ts';
 import { readerOptions, type ReaderOptions } from '../input/reader-options.ts';
 import { lineParser, parseHeader } from '../input/record-reader.ts';
 import { jsonText } from '../output/output.ts';
+import { avroEncodingOption } from '../schema/decoder-options.ts';
 import { registryOption } from '../schema/registry-client.ts';
 import { schemaArguments, schemaEncoder, type Encode } from '../schema/schema-encoder.ts';
 import { openSink, type ProduceSink } from '../produce-sink.ts';
@@ -63,6 +64,7 @@ export const command = defineCommand({
       .option('value-message', text('value-message', 'The Protobuf message of the values; default the first in the file'))
       .option('key-message', text('key-message', 'The Protobuf message of the keys'))
       .option('schema-type', text('schema-type', 'avro, json or protobuf, if the type cannot be inferred from the schema'))
+      .option('avro-json-encoding', avroEncodingOption)
       .option('schema-registry', registryOption)
       .option('reader-property', { ...repeated('parse.key=true, key.separator=…, null.marker=…'), alias: 'property' }),
   run: async (args, context) => {
@@ -79,7 +81,7 @@ export const command = defineCommand({
     );
     const times = { lingerMs: Number(args.linger ?? 5), timeoutMs: context.timeoutMs };
     const options = producerOptions(args.compression ?? 'none', args.acks ?? 'all', times);
-    const producer = await openSink(cluster, options, args['transactional-id']);
+    const producer = await openSink(cluster, { ...options, ...sizeOptions(context.properties) }, args['transactional-id']);
     const reader = readerOptions(args);
     for (const warning of reader.warnings) context.out.warn(warning);
     const base = { topic, ...(args.partition === undefined ? {} : { partition: args.partition }) };
@@ -135,6 +137,15 @@ function producerOptions(compression: string, acks: string, times: { lingerMs: n
     deliveryTimeoutMs: times.timeoutMs,
     batchSizeBytes: 128 * 1024,
   };
+}
+
+/** Unless the user sets `max.request.size`, the topic's `max.message.bytes` decides how large a record may be. */
+function sizeOptions(properties: ReadonlyMap<string, string>): ProducerOptions {
+  const size = properties.get('max.request.size')?.trim() ?? '';
+  // Leave room for the headers of the batch and the request. A broker closes the connection after a request above 100 MiB.
+  if (size === '') return { maxRecordSizeBytes: 99 * 1024 * 1024 };
+  if (/^[1-9]\d*$/.test(size)) return { maxRequestSizeBytes: Number(size) };
+  throw new UsageError(`max.request.size is ${JSON.stringify(size)}, but must be a positive number of bytes`);
 }
 
 interface Source extends ReaderOptions {
