@@ -350,6 +350,11 @@ export { createQueue, describeQueueSupport, type InspectedQueue, type QueueResou
 export { parseQueueOptions, toCount, toDurationMs, toFlag } from './queues/parse-options.ts';
 export { CancellationResults } from './queues/cancellation-results.ts';
 export { describeDependent, type TopicDependent } from './admin/topic-dependents.ts';
+export { companionsOf, topicsNamedBy, type Companions, type TopicCatalog } from './moves/companions.ts';
+export { unacceptedObstacles, type Obstacle } from './moves/obstacles.ts';
+export { topicParts, type ForEachTopicPart, type TopicPart } from './moves/topic-parts.ts';
+export { unfinishedJobs, type JobProgress } from './moves/unfinished-jobs.ts';
+export { mergeRanges, rangeAt, subtractRanges, type OffsetRange } from './redrive/offset-ranges.ts';
 export { deleteQueue } from './queues/delete-queue.ts';
 export {
   defaultListedJobs,
