@@ -7,6 +7,7 @@ import {
   alterConfigs,
   alterQuotas,
   alterShareOffsets,
+  Cluster,
   commitOffsets,
   createAcls,
   deleteRecords,
@@ -17,11 +18,12 @@ import {
   listAcls,
   listQuotas,
   listUsers,
+  Producer,
   setPassword,
   TransactionalProducer,
   type Acl,
-  type Cluster,
 } from '@jackdaw/client';
+import { restoreClientId } from '@jackdaw/protocol';
 import { StreamThread, topologyOf } from '../streams/stream-thread.ts';
 import { BackedUpCluster, key } from './backed-up-cluster.ts';
 
@@ -141,7 +143,9 @@ test('a restored topic has the committed records with their timestamps, and serv
   await cluster.expect(`restore ${source} --topic orders --as partial`, 1, /topic partial is incomplete[^]*BACKUP_DAMAGED/);
   assert.equal((await overridesOf(client, 'partial'))['jackdaw.restore.incomplete'], 'true');
   await cluster.whenHealthReports(/the restore of topic partial has not finished/);
-  await jackdaw.produce('partial', [{ partition: 0, value: 'hidden' }]);
+  const restorer = await Cluster.connect({ bootstrapServers: jackdaw.bootstrapServers, clientId: restoreClientId });
+  t.after(() => restorer.close());
+  await new Producer(restorer).send({ topic: 'partial', partition: 0, value: 'hidden' });
   await assert.rejects(jackdaw.values('partial', { count: 1, timeoutMs: 500 }));
   await alterConfigs(client, { type: 'topic', name: 'partial' }, [
     { key: 'jackdaw.restore.incomplete', operation: 'delete', value: null },

@@ -44,13 +44,13 @@ test('the commands of the page bring back a deleted topic, and then a cluster th
   expectExit(await machines.run(1, `jackdaw backup verify ${from} --key-file backup.key`), 0, /intact/);
   expectExit(await machines.run(1, `jackdaw backup rehearse ${from} --key-file backup.key`), 0, /Result:? +passed/);
 
-  const restoreTopic = `jackdaw restore ${from} --key-file backup.key --at 14:05 --topic orders --as orders-old`;
+  const restoreTopic = `jackdaw restore ${from} --key-file backup.key --at 14:05Z --topic orders --as orders-old`;
   expectExit(await machines.run(1, restoreTopic), 0, /2 record\(s\)/);
   assert.equal(await machines.until('jackdaw consume orders-old --from-beginning -n 2'), 'one\ntwo\n');
   expectExit(await machines.run(1, restoreTopic), 1, /TOPIC_ALREADY_EXISTS[^]*--as/);
 
   await machines.kill(1, 2, 3);
-  const restore = `jackdaw restore ${from} --at 14:05 -c server.properties`;
+  const restore = `jackdaw restore ${from} --at 14:05Z -c server.properties`;
   expectExit(await machines.run(1, restore), 1, /DIRECTORY_NOT_EMPTY/);
   for (const id of [1, 2, 3]) machines.wipe(id);
   expectExit(await machines.run(1, `${restore} --dry-run`), 0, /Brokers:? +1, 2, 3[^]*nothing was changed/);

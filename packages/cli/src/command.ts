@@ -13,6 +13,8 @@ import type { Output } from './output/output.ts';
 export interface ConnectOptions {
   /** Loads the compression codecs, for commands that read or write records. */
   readonly withCodecs?: boolean;
+  /** Replaces the CLI's usual client id. */
+  readonly clientId?: string;
   /** Also connects to a Jackdaw cluster below `jackdaw.version` 7, for the commands that its upgrade needs. */
   readonly acceptsOldCluster?: boolean;
 }

@@ -108,7 +108,7 @@ function openContext({ args, hasGracefulShutdown, connect: connectSelected }: Se
     const clientOptions = {
       ...settings.client,
       bootstrapServers: await resolveBootstrap(settings, process.env, (notice) => out.note(notice)),
-      clientId: 'jackdaw-cli',
+      clientId: options.clientId ?? 'jackdaw-cli',
       deadlineMs: timeoutMs,
       requestTimeoutMs: timeoutMs,
       connectTimeoutMs: Math.min(timeoutMs, 10_000),

@@ -135,7 +135,9 @@ test('reset-offsets copies every topic to a new group, and warns of targets that
   assert.match(await succeed('group reset-offsets copy --all-topics --to-group original'), /copy +copied +0 +- +0/);
   assert.match((await run('group reset-offsets copy --all-topics --to-group typo')).stderr, /"typo" has no committed offsets/);
   assert.match((await run('group reset-offsets original --all-topics --to-datetime 2026')).stderr, /2026 would be milliseconds/);
-  assert.match((await run('topic trim copied --before 2999-01-01 --dry-run')).stderr, /2999-01-01 is in the future/);
+  assert.match((await run('topic trim copied --before 2999-01-01T00:00Z --dry-run')).stderr, /00:00Z is in the future/);
+  for (const command of ['topic trim copied --yes --before', 'group reset-offsets original --all-topics --to-datetime'])
+    assert.match((await run(`${command} 2026-01-31T09:00`)).stderr, /has no time zone\nhint: .* 2026-01-31T09:00:00Z for UTC/);
 });
 
 test('produce warns of the options that it ignores', async () => {

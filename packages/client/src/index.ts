@@ -140,7 +140,15 @@ export {
 } from './admin/unread-records.ts';
 export { PageReader, type PageReaderOptions } from './redrive/page-reader.ts';
 export { previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
-export { applyTrim, hasDeliveryDelay, planTrims, epochTimeProblem, type Trim, type TrimBoundary } from './admin/trim.ts';
+export {
+  applyTrim,
+  deliveryDelayKey,
+  hasDeliveryDelay,
+  planTrims,
+  epochTimeProblem,
+  type Trim,
+  type TrimBoundary,
+} from './admin/trim.ts';
 export { apiNameOf, type AnyApi, type Api } from './wire.ts';
 export {
   brokerVersions,
@@ -203,7 +211,17 @@ export { describePrincipal, fetchGroupAclWarning, type PrincipalDescription } fr
 export { describeSickBrokers, readmitBroker, sidelineBroker, type BrokerFault, type SickBroker } from './admin/sick-brokers.ts';
 export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
 export { checkAcl, fetchAclObstacle } from './admin/acl-checks.ts';
-export { aclText, createAcls, deleteAcls, listAcls, type Acl, type AclFilter, type AclOptions } from './admin/acls.ts';
+export {
+  aclOf,
+  aclText,
+  mayCreateAcls,
+  createAcls,
+  deleteAcls,
+  listAcls,
+  type Acl,
+  type AclFilter,
+  type AclOptions,
+} from './admin/acls.ts';
 export {
   alterConfigs,
   isDynamicConfig,
@@ -354,7 +372,9 @@ export { companionsOf, topicsNamedBy, type Companions, type TopicCatalog } from 
 export { unacceptedObstacles, type Obstacle } from './moves/obstacles.ts';
 export { topicParts, type ForEachTopicPart, type TopicPart } from './moves/topic-parts.ts';
 export { unfinishedJobs, type JobProgress } from './moves/unfinished-jobs.ts';
-export { mergeRanges, rangeAt, subtractRanges, type OffsetRange } from './redrive/offset-ranges.ts';
+export { parseFormerTopics } from './redrive/former-topics.ts';
+export { parseRedriveEntry, redriveEntryOf, redriveKeysOf } from './redrive/redrive-log.ts';
+export { clampRanges, mergeRanges, rangeAt, subtractRanges, type OffsetRange } from './redrive/offset-ranges.ts';
 export { deleteQueue } from './queues/delete-queue.ts';
 export {
   defaultListedJobs,

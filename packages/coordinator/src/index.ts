@@ -90,3 +90,4 @@ export {
 export type { GroupGrowth } from './group-size.ts';
 export type { CommitEffect } from './types.ts';
 export type { OwnerLookup } from './partition-owners.ts';
+export { StoredPositions, type StoredOffset, type StoredShareState } from './stored-positions.ts';

@@ -56,6 +56,7 @@ export { isUuid, metadataTopicUuid, uuidBytes, uuidFromBytes, uuidOf, uuidToByte
 export * from './messages/exports.ts';
 export * from './records/exports.ts';
 export { toErrorCode } from './error-codes.ts';
+export { restoreClientId } from './restore.ts';
 export { auditTopic, defaultDeadLetterTopic, internalTopics, isInternalTopic, schemasTopic } from './internal-topics.ts';
 export {
   deadLetterTopicKey,

@@ -59,7 +59,7 @@ export function storeOptions<Args>(yargs: Argv<Args>): Argv<Args & Pick<StoreArg
   return yargs
     .option('from', text('from', "The store: an s3://, az:// or gs:// URL, or a directory. The default is the cluster's"))
     .option('backup', text('backup', 'The id of the backup, if the store has several'))
-    .option('at', text('at', 'The newest point up to this time, in UTC: 14:05, 2030-01-31T14:05 or -2h'));
+    .option('at', text('at', 'The newest point up to this time, such as 14:05Z, 2030-01-31T14:05+01:00 or -2h'));
 }
 
 export function pointOptions<Args>(yargs: Argv<Args>): Argv<Args & Omit<PointArgs, keyof GlobalArgs | 'config' | 'set'>> {
@@ -107,10 +107,10 @@ export function withPoint<T>(
   args: PointArgs,
   context: Context,
   work: (point: OpenPoint) => Promise<T>,
-  options: { asksCluster?: boolean } = {},
+  options: { asksCluster?: boolean; needsZone?: boolean } = {},
 ): Promise<T> {
   if (args.point !== undefined && args.at !== undefined) throw new UsageError('--at and --point cannot be combined');
-  const atMs = parseAt(args.at, (message) => context.out.warn(message));
+  const atMs = parseAt(args.at, { warn: (message) => context.out.warn(message), needsZone: options.needsZone ?? false });
   const point: PointChoice['point'] = args.point === undefined ? { atMs } : { sequence: args.point };
   const withOpenPoint = async ({ platform, store, configuredKey }: Source): Promise<T> => {
     const encryptionKey = args['key-file'] === undefined ? configuredKey : readKey(args['key-file']);

@@ -55,7 +55,7 @@ export async function restoreNode(args: NodeRestoreArgs, context: Context): Prom
     out.note(`Then set cluster.id=${plan.clusterId} in the configuration of all nodes, and start them`);
     out.note('Delete the state directories of Kafka Streams applications before you restart them, or their results may be wrong');
   };
-  await withPoint(args, context, restorePoint, { asksCluster: false }).catch((error: unknown) => {
+  await withPoint(args, context, restorePoint, { asksCluster: false, needsZone: true }).catch((error: unknown) => {
     throw explainStart(error, config);
   });
 }

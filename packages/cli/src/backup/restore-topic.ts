@@ -1,129 +1,95 @@
 /**
- * `jackdaw restore --topic`: creates a topic in a running cluster, and produces the committed records of a restore point to it.
+ * `jackdaw restore --topic`: creates a topic in a running cluster, and fills it from a restore point. `topic/topic-parts.ts`
+ * lists what comes with it.
  *
- * The command is an ordinary client, so ACLs and quotas apply, and the records get new offsets. The topic is marked as incomplete
- * from its creation until the last record is acknowledged, and the brokers serve none of its records meanwhile.
+ * The command is an ordinary client, so ACLs and quotas apply, and the records get new offsets. Each topic is marked as
+ * incomplete from its creation until everything is back. Meanwhile the brokers serve none of its records, and accept none from
+ * other clients.
  */
 import { expectDefined, maxOf } from '@jackdaw/base';
-import type { MissingRecords, OpenPoint, PartitionBackup } from '@jackdaw/broker';
-import { alterConfigs, createTopics, describeCluster, Producer, type Cluster, type ConfigChange } from '@jackdaw/client';
-import { configResourceTypes, isInternalTopic, queueOfTopic, restoreIncompleteKey, type TopicImage } from '@jackdaw/metadata';
-import { batchCodec, codecNames, decodeRecords, promotedFromKey, queueRevisionKey, queueRoleKey } from '@jackdaw/protocol';
-import { fromBroker, loadCodecs } from '../broker-package.ts';
+import type { GroupPositions, MissingRecords, OpenPoint } from '@jackdaw/broker';
+import { alterConfigs, createTopics, describeCluster, type Cluster, type ConfigChange, type NewTopic } from '@jackdaw/client';
+import { configResourceTypes, isInternalTopic, restoreIncompleteKey, scheduledTopicOf, type TopicImage } from '@jackdaw/metadata';
+import { restoreClientId } from '@jackdaw/protocol';
+import { fromBroker } from '../broker-package.ts';
 import type { Context } from '../command.ts';
-import { CommandError, UsageError } from '../failure.ts';
+import { CommandError, exitCodes, UsageError, type ExitCode } from '../failure.ts';
 import { formatBytes, parsePairs } from '../input/quantities.ts';
-import { renderFacts } from '../output/table.ts';
+import { expectNoObstacles, parseAccepted } from '../obstacles.ts';
+import { escapeControls, renderFacts } from '../output/table.ts';
 import { pointDataOf, pointFactsOf, withPoint, type PointArgs } from './backup-source.ts';
 import { byteProgress } from './byte-progress.ts';
 import { warnOfMissing } from './missing-records.ts';
 import { openRetentionCheck } from './retention-check.ts';
+import { copyRecords } from './topic/copy-records.ts';
+import { expectNoEarlierLoss } from './topic/earlier-loss.ts';
+import { isQueue } from './topic/jobs.ts';
+import { obstacleCodes, planTopic, type PlannedTopic, type RestorePlan } from './topic/restore-plan.ts';
+import { configsWhileRestoring } from './topic/topic-configs.ts';
+import { partPlanners } from './topic/topic-parts.ts';
 
 export interface TopicRestoreArgs extends PointArgs {
   readonly as: string | undefined;
   readonly 'topic-config': string[] | undefined;
+  readonly accept: string[] | undefined;
   readonly 'skip-damaged': boolean;
   readonly 'dry-run': boolean;
 }
 
-const maxBatchBytes = 1024 * 1024 * 1024;
-const producerOptions = { batchSizeBytes: 512 * 1024, lingerMs: 5, maxRequestSizeBytes: maxBatchBytes, autoCreateTopics: false };
-/** After sending this many bytes to a partition, the restore waits for their acknowledgements. */
-const windowBytes = 4 * 1024 * 1024;
-const recordOverheadBytes = 256;
+/** A topic that the cluster would create. */
+interface ValidatedTopic {
+  readonly topic: PlannedTopic;
+  readonly shape: NewTopic;
+  readonly checkTimestamp: (timestamp: number) => void;
+}
 
-/**
- * The config keys that a restored copy of a topic does not inherit. With the scheduling configs, it would deliver its records
- * again. The delay and throttle configs refer to the original's offsets and replicas.
- */
-const droppedKeys = /^jackdaw\.(?:schedule|retry|delivery|restore|audit)\.|\.throttled\.replicas$/;
-/**
- * The config keys that are set only after the records have been restored. They could reject old records or change their
- * timestamps, or they depend on the final retention.
- */
-const deferredKeys = /^confluent\.|^message\.timestamp\.|^remote\.log\.copy\.disable$/;
-const never = '9223372036854775807';
-
-const whileRestoring: ReadonlyMap<string, string> = new Map([
-  [restoreIncompleteKey, 'true'],
-  ['cleanup.policy', 'delete'],
-  ['retention.ms', '-1'],
-  ['retention.bytes', '-1'],
-  ['max.message.bytes', '2147483647'],
-  ['message.timestamp.type', 'CreateTime'],
-  ['message.timestamp.before.max.ms', never],
-  ['message.timestamp.after.max.ms', never],
-]);
-
-export function restoreTopic(topicName: string, args: TopicRestoreArgs, context: Context): Promise<void> {
+export function restoreTopic(topicName: string, args: TopicRestoreArgs, context: Context): Promise<ExitCode> {
   const { out } = context;
   const name = args.as ?? topicName;
   if (isInternalTopic(topicName) || isInternalTopic(name))
     throw new UsageError('an internal topic is restored only with its cluster');
-  const given = parsePairs(args['topic-config'] ?? [], '--topic-config');
-  return withPoint(args, context, async (point) => {
-    const topic = topicOf(point, topicName);
-    const backups = point.partitions.filter(({ topicId }) => topicId === topic.id);
-    const sizeBytes = backups.flatMap(({ extents }) => extents).reduce((sum, extent) => sum + extent.sizeBytes, 0);
-    const original = new Map(point.image.overridesOf(configResourceTypes.topic, topicName));
-    // A copy under another name has no workers, so as a queue it would keep its records forever.
-    if (name !== topicName) original.delete(queueRoleKey);
-    // This config refers to the original's offsets.
-    original.delete(promotedFromKey);
-    original.delete(queueRevisionKey);
-    const configs = restoredConfigsOf(original, given);
-    const cluster = await context.connect({ withCodecs: true });
-    await cluster.fetchMetadata([]);
-    const replicas = maxOf([...topic.partitions.values()].map((one) => one.replicas.length - one.addingReplicas.length));
-    // A broker that is down counts, so that a restart does not cost the copy a replica.
-    const { brokers } = await describeCluster(cluster);
-    const replicationFactor = topic.growsWithCluster ? -1 : Math.min(replicas, brokers.length);
-    const shape = { name, partitions: topic.partitions.size, replicationFactor };
-    const copies = await create(cluster, { ...shape, configs: configs.after }, { validateOnly: true });
-    if (copies < replicas) out.warn(`the copy gets ${copies} replica(s) instead of ${replicas}`);
-    if (configs.dropped.length > 0) out.warn(`the copy does not get these configs: ${configs.dropped.join(', ')}`);
-    const queue = queueOfTopic(point.image, topicName);
-    if (queue !== null && name === topicName) out.warn(queueWarning(topicName, queue));
-    const checkTimestamp = await openRetentionCheck(out, cluster, { ...shape, configs: configs.after });
-    checkTimestamp(point.header.timeMs);
-    let records: number | null = null;
-    const missing: MissingRecords[] = [];
-    if (!args['dry-run']) {
-      await create(cluster, { ...shape, configs: configs.during }, { validateOnly: false });
-      try {
-        await finish(cluster, name, configs, { validateOnly: true });
-        const onProgress = byteProgress(out, 'restored', sizeBytes);
-        const onMissing = args['skip-damaged'] ? (one: MissingRecords) => void missing.push(one) : undefined;
-        records = await copyRecords(cluster, point, { name, backups, checkTimestamp, onProgress, onMissing });
-        await finish(cluster, name, configs, { validateOnly: false });
-      } catch (error) {
-        out.warn(`topic ${name} is incomplete. Delete it with \`jackdaw topic delete ${name}\`, and restore it again`);
-        throw error;
-      }
-    }
-    warnOfMissing(out, missing.sort(await fromBroker('compareMissingRecords')));
-    const counted = records === null ? '' : `${records} record(s), `;
-    const content = `${shape.partitions} partition(s), ${counted}${formatBytes(sizeBytes)}`;
-    await out.sheet({
-      data: { ...pointDataOf(point), topic: name, partitions: shape.partitions, records, sizeBytes, missing },
-      name,
-      lines: (paint) =>
-        renderFacts([...pointFactsOf(point), ['Topic', `${name}, from ${topicName}`], ['Content', content]], paint),
-    });
-    out.note(
-      args['dry-run']
-        ? 'nothing was changed'
-        : `topic ${name} is restored${missing.length > 0 ? ', without the listed records' : ''}`,
-    );
-  });
-}
+  const givenConfigs = parsePairs(args['topic-config'] ?? [], '--topic-config');
+  const accepted = parseAccepted(args.accept, obstacleCodes);
+  const connect = (): Promise<Cluster> => context.connect({ withCodecs: true, clientId: restoreClientId });
 
-function queueWarning(topic: string, queue: string): string {
-  return (
-    `${topic} belongs to queue ${queue}, whose state a topic restore does not bring back. Its delayed and repeating jobs will ` +
-    'not run, and its finished, removed and dead jobs will run again. To keep everything, restore the whole cluster, without ' +
-    `--topic. Otherwise restore only topic ${queue}, and then run \`jackdaw queue create ${queue}\` with the queue's options`
-  );
+  const restore = async (point: OpenPoint): Promise<ExitCode> => {
+    const isPointChosen = args.at !== undefined || args.point !== undefined;
+    if (!isPointChosen) await expectNoEarlierLoss(out, point, [topicName]);
+    const topics: RestorePlan['topics'] = [planTopic(point, topicOf(point, topicName), name)];
+    const cluster = await connect();
+    await cluster.fetchMetadata([]);
+    await create(cluster, { name, partitions: 1, replicationFactor: 1 }, { validateOnly: true });
+    const missing: MissingRecords[] = [];
+    const readOptions = { onMissing: args['skip-damaged'] ? (one: MissingRecords) => void missing.push(one) : undefined };
+    const readGroupPositions = await fromBroker('readGroupPositions');
+    let positions: Promise<GroupPositions> | undefined;
+    const originals = (): TopicImage[] => topics.map(({ original }) => original);
+    const plan: RestorePlan = {
+      point,
+      cluster,
+      out,
+      readOptions,
+      isCopy: name !== topicName,
+      givenConfigs,
+      topics,
+      positions: () => (positions ??= readGroupPositions(point, originals(), readOptions)),
+      obstacles: [],
+      beforeRecords: [],
+      afterRecords: [],
+      failures: [],
+    };
+    for (const planPart of Object.values(partPlanners)) await planPart(plan);
+    const companions = topics.slice(1).map((topic) => topic.name);
+    if (!isPointChosen && companions.length > 0) await expectNoEarlierLoss(out, point, companions);
+    const validated = await validate(plan);
+    expectNoObstacles(out, plan.obstacles, accepted, { code: 'RESTORE_REFUSED', message: 'nothing was restored' });
+
+    const counts = args['dry-run'] ? null : await execute(plan, validated);
+    warnOfMissing(out, missing.sort(await fromBroker('compareMissingRecords')));
+    await report(plan, counts, missing);
+    return plan.failures.length > 0 ? exitCodes.partial : exitCodes.done;
+  };
+  return withPoint(args, { ...context, connect }, restore, { needsZone: true });
 }
 
 function topicOf({ image, header }: OpenPoint, name: string): TopicImage {
@@ -135,12 +101,93 @@ function topicOf({ image, header }: OpenPoint, name: string): TopicImage {
   throw new CommandError('NOT_IN_BACKUP', `topic ${name} was itself being restored at ${when}`, { hint });
 }
 
+/** Checks that the cluster accepts each topic, with its final configs and with its temporary ones. */
+async function validate({ point, cluster, out, topics }: RestorePlan): Promise<ValidatedTopic[]> {
+  // A broker that is down counts, so that a restart does not cost the topic a replica.
+  const { brokers } = await describeCluster(cluster);
+  const validated: ValidatedTopic[] = [];
+  for (const topic of topics) {
+    const { name, original, configs } = topic;
+    const replicas = maxOf([...original.partitions.values()].map((one) => one.replicas.length - one.addingReplicas.length));
+    const replicationFactor = original.growsWithCluster ? -1 : Math.min(replicas, brokers.length);
+    const shape = { name, partitions: original.partitions.size, replicationFactor };
+    const copies = await create(cluster, { ...shape, configs }, { validateOnly: true });
+    await create(cluster, { ...shape, configs: configsWhileRestoring(topic) }, { validateOnly: true });
+    if (copies < replicas) out.warn(`topic ${name} gets ${copies} replica(s) instead of ${replicas}`);
+    // Retention never deletes an unfinished job or a pending record.
+    const isKept = isQueue(topic) || scheduledTopicOf(configs) !== null;
+    const checkTimestamp = isKept ? () => undefined : await openRetentionCheck(out, cluster, { ...shape, configs });
+    checkTimestamp(point.header.timeMs);
+    validated.push({ topic, shape, checkTimestamp });
+  }
+  return validated;
+}
+
+/** Returns the number of restored records of each topic. */
+async function execute(plan: RestorePlan, validated: readonly ValidatedTopic[]): Promise<number[]> {
+  const { cluster, out, topics } = plan;
+  const created: string[] = [];
+  try {
+    for (const { topic, shape } of validated) {
+      await create(cluster, { ...shape, configs: configsWhileRestoring(topic) }, { validateOnly: false });
+      created.push(topic.name);
+      await finish(cluster, topic, { validateOnly: true });
+    }
+    for (const step of plan.beforeRecords) await step();
+    const onProgress = byteProgress(
+      out,
+      'restored',
+      topics.reduce((sum, topic) => sum + sizeOf(topic), 0),
+    );
+    const counts: number[] = [];
+    for (const { topic, checkTimestamp } of validated)
+      counts.push(await copyRecords(plan, topic, { onTimestamp: checkTimestamp, onProgress }));
+    for (const step of plan.afterRecords) await step();
+    // The requested topic comes last, so that it is usable only if its companions are.
+    for (const topic of topics.toReversed()) await finish(cluster, topic, { validateOnly: false });
+    return counts;
+  } catch (error) {
+    const [subject, object] =
+      created.length === 1 ? [`topic ${created[0]} is`, 'it'] : [`topics ${created.join(', ')} are`, 'them'];
+    const remedy = `Delete ${object} with \`jackdaw topic delete ${created.join(' ')}\`, and restore ${object} again`;
+    if (created.length > 0) out.warn(`${subject} incomplete. ${remedy}`);
+    throw error;
+  }
+}
+
+/** `counts` is null for a dry run. */
+async function report(plan: RestorePlan, counts: readonly number[] | null, missing: readonly MissingRecords[]): Promise<void> {
+  const { point, out, topics, failures } = plan;
+  const results = topics.map((topic, index) => ({
+    topic: topic.name,
+    partitions: topic.original.partitions.size,
+    records: counts?.[index] ?? null,
+    sizeBytes: sizeOf(topic),
+  }));
+  const facts = results.flatMap(({ topic, partitions, records, sizeBytes }, index): [string, string][] => [
+    ['Topic', index === 0 ? `${topic}, from ${topics[0].original.name}` : topic],
+    ['Content', `${partitions} partition(s), ${records === null ? '' : `${records} record(s), `}${formatBytes(sizeBytes)}`],
+  ]);
+  const [requested, ...companions] = results;
+  await out.sheet({
+    data: { ...pointDataOf(point), ...requested, missing, companions },
+    name: topics[0].name,
+    lines: (paint) => renderFacts([...pointFactsOf(point), ...facts], paint),
+  });
+  for (const failure of failures) out.warn(escapeControls(failure));
+  const names = topics.map(({ name }) => name).join(', ');
+  const restored = topics.length === 1 ? `topic ${names} is restored` : `topics ${names} are restored`;
+  const exception =
+    failures.length > 0 ? ", without some groups' offsets" : missing.length > 0 ? ', without the listed records' : '';
+  out.note(counts === null ? 'nothing was changed' : restored + exception);
+}
+
+function sizeOf({ backups }: PlannedTopic): number {
+  return backups.flatMap(({ extents }) => extents).reduce((sum, extent) => sum + extent.sizeBytes, 0);
+}
+
 /** Returns the topic's replication factor. */
-async function create(
-  cluster: Cluster,
-  topic: Parameters<typeof createTopics>[1][number],
-  options: { validateOnly: boolean },
-): Promise<number> {
+async function create(cluster: Cluster, topic: NewTopic, options: { validateOnly: boolean }): Promise<number> {
   const created = expectDefined((await createTopics(cluster, [topic], options))[0], 'every topic has a result');
   if (created.error === undefined) return created.replicationFactor;
   const { codeName, message } = created.error;
@@ -153,82 +200,13 @@ async function create(
 }
 
 /** Applies the topic's final configs and removes its "restore incomplete" marker, in one atomic config change. */
-async function finish(
-  cluster: Cluster,
-  name: string,
-  { during, after }: RestoredConfigs,
-  options: { validateOnly: boolean },
-): Promise<void> {
+async function finish(cluster: Cluster, topic: PlannedTopic, options: { validateOnly: boolean }): Promise<void> {
+  const { name, configs } = topic;
+  const temporaryKeys = [...configsWhileRestoring(topic).keys()].filter((key) => !configs.has(key));
   const changes: ConfigChange[] = [
-    ...[...during.keys()].filter((key) => !after.has(key)).map((key) => ({ key, operation: 'delete' as const, value: null })),
-    ...[...after].map(([key, value]) => ({ key, operation: 'set' as const, value })),
+    ...temporaryKeys.map((key) => ({ key, operation: 'delete' as const, value: null })),
+    ...[...configs].map(([key, value]) => ({ key, operation: 'set' as const, value })),
   ];
   const { error } = await alterConfigs(cluster, { type: 'topic', name }, changes, options);
   if (error !== undefined) throw error;
-}
-
-interface Copy {
-  readonly name: string;
-  readonly backups: readonly PartitionBackup[];
-  readonly checkTimestamp: (timestamp: number) => void;
-  readonly onProgress: (sizeBytes: number) => void;
-  /** Called for each range of records in a damaged object. If undefined, a damaged object fails the restore. */
-  readonly onMissing: ((missing: MissingRecords) => void) | undefined;
-}
-
-/** Returns the number of records. A partition is compressed like its first batch. */
-async function copyRecords(cluster: Cluster, point: OpenPoint, copy: Copy): Promise<number> {
-  const { name, backups, checkTimestamp, onProgress, onMissing } = copy;
-  const [forEachPartition, committedBatches] = [await fromBroker('forEachPartition'), await fromBroker('committedBatches')];
-  const missingRecordsOf = await fromBroker('missingRecordsOf');
-  const codecs = await loadCodecs();
-  const producers = codecNames.map((compression) => new Producer(cluster, { ...producerOptions, compression }));
-  let count = 0;
-  try {
-    await forEachPartition(backups, async (backup, hasFailed) => {
-      let producer: Producer | undefined;
-      let window: Promise<unknown>[] = [];
-      let sentBytes = 0;
-      const onDamaged: Parameters<typeof committedBatches>[3] =
-        onMissing && ((damaged, aborted) => onMissing(missingRecordsOf(point, backup, damaged, aborted)));
-      for await (const batch of committedBatches(point.folder, backup, onProgress, onDamaged)) {
-        if (hasFailed()) return;
-        producer ??= expectDefined(producers[batchCodec(batch, 0)], 'a stored batch has a known codec');
-        for (const { offset, key, value, headers, timestamp } of decodeRecords(batch, codecs, {
-          maxDecompressedBytes: maxBatchBytes,
-        })) {
-          if (offset < backup.startOffset) continue;
-          checkTimestamp(timestamp);
-          const sent = producer.send({ topic: name, partition: backup.partition, key, value, headers, timestamp });
-          // Prevents an unhandled rejection. A failed send throws later, when the outstanding sends are awaited.
-          sent.catch(() => undefined);
-          window.push(sent);
-          count++;
-          sentBytes += recordOverheadBytes + (key?.length ?? 0) + (value?.length ?? 0);
-        }
-        if (sentBytes < windowBytes) continue;
-        await Promise.all(window);
-        [window, sentBytes] = [[], 0];
-      }
-      await Promise.all(window);
-    });
-  } finally {
-    for (const producer of producers) producer.abandon();
-  }
-  return count;
-}
-
-/** The configs of the restored topic while it is filled, and afterwards. */
-interface RestoredConfigs {
-  readonly during: ReadonlyMap<string, string>;
-  readonly after: ReadonlyMap<string, string>;
-  /** The keys of the original that the copy does not get. */
-  readonly dropped: readonly string[];
-}
-
-function restoredConfigsOf(original: ReadonlyMap<string, string>, given: ReadonlyMap<string, string>): RestoredConfigs {
-  const dropped = [...original.keys()].filter((key) => droppedKeys.test(key) && !given.has(key));
-  const after = new Map([...original, ...given].filter(([key]) => !dropped.includes(key)));
-  const kept = [...after].filter(([key]) => !deferredKeys.test(key) && !droppedKeys.test(key));
-  return { during: new Map([...kept, ...whileRestoring]), after, dropped };
 }

@@ -5,6 +5,7 @@ import { restoreTopic } from '../backup/restore-topic.ts';
 import { defineCommand } from '../command.ts';
 import { UsageError } from '../failure.ts';
 import { flag, repeated, text } from '../input/options.ts';
+import { acceptOption } from '../obstacles.ts';
 import { serverOptions } from '../server-config.ts';
 
 const nodeOptions = [
@@ -17,16 +18,17 @@ const nodeOptions = [
   'join',
   'instance',
 ] as const;
-const topicOptions = ['as', 'topic-config'] as const;
+const topicOptions = ['as', 'topic-config', 'accept'] as const;
 
 export const command = defineCommand({
   build: (yargs) =>
     pointOptions(serverOptions(yargs))
       .option('broker-ids', text('broker-ids', 'The node ids of all brokers of the new cluster, such as 1,2,3'))
       .option('without-tier', flag('Restore tiered topics as ordinary topics'))
-      .option('topic', text('topic', 'Restore only this topic, into a running cluster'))
+      .option('topic', text('topic', 'Restore only this topic and what belongs to it, into a running cluster'))
       .option('as', text('as', 'The name of the restored topic. The default is its original name'))
       .option('topic-config', repeated('Override a config of the restored topic, as key=value'))
+      .option('accept', acceptOption)
       .option('skip-damaged', skipDamagedOption)
       .option('dry-run', flag('Show what would be restored, without changing anything')),
   run: (args, context) => {

@@ -25,6 +25,38 @@ export function parseTimestamp(text: string, option: string): number {
   return time;
 }
 
+/**
+ * Like {@link parseTimestamp}, for a command that changes something. A time without a zone is rejected, because it could be hours
+ * away from what the user means.
+ */
+export function parseZonedTimestamp(text: string, option: string): number {
+  const timeMs = parseTimestamp(text, option);
+  if (!lacksZone(text)) return timeMs;
+  throw missingZoneError(option, text, { written: new Date(timeMs).toISOString().replace(/(\.000)?Z$/, ''), timeMs });
+}
+
+/** Whether the text is a valid date or time, except that it has no zone. */
+export function lacksZone(text: string): boolean {
+  return typeof parseTimestampText(text) === 'string' && typeof parseTimestampText(text, { isUtcByDefault: true }) === 'number';
+}
+
+/** Offers both readings of a time without a zone. A zone can be appended to `written`, and `timeMs` is its reading as UTC. */
+export function missingZoneError(option: string, given: string, { written, timeMs }: ZonelessTime): UsageError {
+  // `Date` reads a time without a zone as local time.
+  const minutesBehindUtc = new Date(new Date(timeMs).toISOString().slice(0, -1)).getTimezoneOffset();
+  const offset = (minutesBehindUtc > 0 ? '-' : '+') + new Date(Math.abs(minutesBehindUtc) * 60_000).toISOString().slice(11, 16);
+  const local =
+    minutesBehindUtc === 0
+      ? `which is also this machine's time, or add your offset, as in ${written}+01:00`
+      : `or ${option} ${written}${offset} for this machine's time`;
+  return new UsageError(`${option}: ${given} has no time zone`, `write ${option} ${written}Z for UTC, ${local}`);
+}
+
+interface ZonelessTime {
+  readonly written: string;
+  readonly timeMs: number;
+}
+
 export interface IntegerRange {
   readonly min?: number;
   readonly max?: number;

@@ -84,6 +84,16 @@ export async function createAcls(cluster: Cluster, acls: readonly Acl[], options
   );
 }
 
+/** Whether the user has ALTER on the cluster. CreateAcls has no dry run that could tell. */
+export async function mayCreateAcls(cluster: Cluster): Promise<boolean> {
+  const describe = async (): Promise<boolean> => {
+    const body = await cluster.callAny(apis.describeCluster, { includeClusterAuthorizedOperations: true });
+    expectSuccess(body.errorCode, body.errorMessage);
+    return (body.clusterAuthorizedOperations & (1 << AclOperation.ALTER)) !== 0;
+  };
+  return cluster.retrying(describe, { what: 'describe the cluster' });
+}
+
 /** Deletes the ACLs that match any of the filters, and returns them. */
 export async function deleteAcls(cluster: Cluster, filters: readonly AclFilter[], options: AclOptions = {}): Promise<Acl[]> {
   return cluster.retrying(
@@ -118,7 +128,7 @@ function wireFilter(filter: AclFilter) {
   };
 }
 
-function aclOf({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: WireAcl): Acl {
+export function aclOf({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: WireAcl): Acl {
   return {
     resourceType: nameOf(AclResource, resourceType),
     resourceName,

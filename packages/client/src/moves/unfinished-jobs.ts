@@ -7,8 +7,8 @@ export interface JobProgress {
   readonly startOffset: number;
   readonly endOffset: number;
   /**
-   * The later jobs that have completed, were removed, or have their dead letter. A job whose dead letter may not have been written
-   * yet is not finished, because it could otherwise be lost.
+   * The later jobs that have completed, were removed, or have their dead letter. A job whose dead letter may not have been
+   * written yet is not finished, because it could otherwise be lost.
    */
   readonly finished: readonly OffsetRange[];
 }

@@ -14,7 +14,11 @@ export async function formerTopicsOf(cluster: Cluster, name: string): Promise<Fo
   const options = { keys: [promotedFromKey], mayBeDeleted: true };
   // Only brokers that do not have this config deny it to a user who may describe the topic, so a denial means that there is none.
   const [described] = await describeConfigs(cluster.probing(), [{ type: 'topic', name }], options);
-  const value = described?.entries.find((entry) => entry.name === promotedFromKey)?.value;
+  return parseFormerTopics(described?.entries.find((entry) => entry.name === promotedFromKey)?.value);
+}
+
+/** Parses a value of `jackdaw.promoted.from`. */
+export function parseFormerTopics(value: string | null | undefined): FormerTopic[] {
   return (value?.split(',') ?? []).map((item) => {
     const [topicId = '', ...offsets] = item.split(':');
     return { topicId, copiedEndOffsets: offsets.map(Number) };

@@ -129,8 +129,7 @@ export class RedriveLog {
   }
 
   entryOf(partition: number): ProducerRecord {
-    const value = JSON.stringify(this.#handled[partition]?.map(({ from, to }) => [from, to]) ?? []);
-    return { topic: redriveLogOf(this.#topic.name), partition: 0, key: this.#keyOf(partition), value };
+    return redriveEntryOf(this.#topic, partition, this.#handled[partition] ?? []);
   }
 
   claimEntryOf(claim: Claim): ProducerRecord {
@@ -171,12 +170,7 @@ export class RedriveLog {
   async refresh(): Promise<void> {
     const reader = this.#reader;
     const topic = redriveLogOf(this.#topic.name);
-    const keys = new Map(this.#bounds.map((_bounds, partition) => [this.#keyOf(partition), { partition, endOffset: Infinity }]));
-    // After a forced promotion, the source's entries can include offsets that were not copied, and that new dead letters get.
-    for (const { topicId, copiedEndOffsets } of this.#formerTopics) {
-      for (const [partition, endOffset] of copiedEndOffsets.entries())
-        keys.set(`${topicId}:${partition}`, { partition, endOffset });
-    }
+    const keys = redriveKeysOf(this.#topic.topicId, this.#bounds.length, this.#formerTopics);
     const [{ from, to } = { from: 0, to: 0 }] = await boundsOf(reader.cluster, topic, 1);
     for (let offset = Math.max(from, this.#nextOffset); offset < to;) {
       const page = await reader.readCommitted({ topic, partition: 0 }, offset);
@@ -189,7 +183,7 @@ export class RedriveLog {
         if (known === undefined || value === null) continue;
         const { partition, endOffset } = known;
         const text = utf8Decode(value);
-        const ranges = parseEntry(text);
+        const ranges = parseRedriveEntry(text);
         this.#lastValues.set(partition, text);
         if (ranges === null) throw corruptLog(topic, at);
         found.set(partition, [...(found.get(partition) ?? []), clampRanges(ranges, { from: 0, to: endOffset })]);
@@ -211,6 +205,33 @@ export class RedriveLog {
   }
 }
 
+/** Returns the entry that lists the handled offsets of a dead-letter partition. */
+export function redriveEntryOf(
+  { name, topicId }: Pick<TopicMetadata, 'name' | 'topicId'>,
+  partition: number,
+  handled: readonly OffsetRange[],
+): ProducerRecord {
+  const value = JSON.stringify(handled.map(({ from, to }) => [from, to]));
+  return { topic: redriveLogOf(name), partition: 0, key: `${topicId}:${partition}`, value };
+}
+
+/** Returns the keys of a dead-letter topic's entries. Only the offsets below a key's `endOffset` count. */
+export function redriveKeysOf(
+  topicId: string,
+  partitionCount: number,
+  formerTopics: readonly FormerTopic[],
+): Map<string, { readonly partition: number; readonly endOffset: number }> {
+  const keys = new Map<string, { partition: number; endOffset: number }>();
+  for (let partition = 0; partition < partitionCount; partition++)
+    keys.set(`${topicId}:${partition}`, { partition, endOffset: Infinity });
+  // After a forced promotion, the source's entries can include offsets that were not copied, and that new dead letters get.
+  for (const former of formerTopics) {
+    for (const [partition, endOffset] of former.copiedEndOffsets.entries())
+      keys.set(`${former.topicId}:${partition}`, { partition, endOffset });
+  }
+  return keys;
+}
+
 async function boundsOf(cluster: Cluster, topic: string, partitionCount: number): Promise<OffsetRange[]> {
   const offsetsAt = (at: 'earliest' | 'latest') => {
     const queries = Array.from({ length: partitionCount }, (_unused, partition) => ({ topic, partition, at }));
@@ -221,7 +242,7 @@ async function boundsOf(cluster: Cluster, topic: string, partitionCount: number)
 }
 
 /** Returns null if the text is not a list of ranges. */
-function parseEntry(text: string): OffsetRange[] | null {
+export function parseRedriveEntry(text: string): OffsetRange[] | null {
   const isPair = (pair: unknown): pair is [number, number] =>
     Array.isArray(pair) && pair.length === 2 && pair.every((offset) => Number.isSafeInteger(offset));
   if (text.length > maxEntryLength) return null;

@@ -106,6 +106,10 @@ function rankOf({ deliveryCount, deliveryState }: Pick<StateBatch, 'deliveryCoun
 /** The wire values of the Acknowledged and Archived states. */
 const finishedStates: ReadonlySet<number> = new Set([2, 4]);
 
+export function isFinished({ deliveryState }: StateBatch): boolean {
+  return finishedStates.has(deliveryState);
+}
+
 /**
  * Joins adjacent finished batches, whatever their states and delivery counts. The result has the highest rank of its parts, so a
  * late write still cannot reopen a record.

@@ -6,7 +6,8 @@ export const restoreIncompleteKey = 'jackdaw.restore.incomplete';
 
 const topicKeys = `
 ${restoreIncompleteKey} boolean false - cluster low
-  Set by jackdaw restore --topic until all records are back. Consumers get no records meanwhile.
+  Set by jackdaw restore --topic until all records are back. Meanwhile consumers get no records, and other producers get a
+  retriable error.
 `;
 
 /** DescribeConfigs lists this only if it is set. */

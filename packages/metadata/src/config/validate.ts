@@ -10,6 +10,7 @@ import type { ConfigTable } from './config-key.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
 import { mirrorConfigKeys } from './mirror-keys.ts';
 import { parseConfigValue, unknownName } from './parse-value.ts';
+import { restoreIncompleteKey } from './restore-keys.ts';
 import { scheduleProblem } from './schedule-keys.ts';
 import { topicConfigKeys } from './topic-keys.ts';
 
@@ -36,12 +37,14 @@ export function validateTopicConfigs(overrides: ReadonlyMap<string, string | nul
 
 /**
  * Validates a topic's delivery delay. The delay is measured from the append time, so it needs LogAppendTime. Retention must be
- * longer than the delay, or records would be deleted before they become readable.
+ * longer than the delay, or records would be deleted before they become readable. During a restore, the topic uses CreateTime,
+ * because the restore supplies the original append times.
  */
 function delayProblem(overrides: ReadonlyMap<string, string | null>): ValidationError | null {
   const delayMs = numberOf(overrides, 'jackdaw.delivery.delay.ms');
   if (delayMs === 0) return null;
-  if (overrides.get('message.timestamp.type') !== 'LogAppendTime') {
+  const isRestoring = overrides.get(restoreIncompleteKey) === 'true';
+  if (overrides.get('message.timestamp.type') !== 'LogAppendTime' && !isRestoring) {
     return 'jackdaw.delivery.delay.ms needs message.timestamp.type=LogAppendTime on the topic: set both';
   }
   const retentionMs = numberOf(overrides, 'retention.ms');

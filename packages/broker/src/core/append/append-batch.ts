@@ -4,7 +4,7 @@
  */
 import { buggify } from '@jackdaw/base';
 import { isInternalTopic, type TopicConfig } from '@jackdaw/metadata';
-import { ErrorCode, isError, isTransactionalBatch, validateBatches } from '@jackdaw/protocol';
+import { ErrorCode, isError, isTransactionalBatch, restoreClientId, validateBatches } from '@jackdaw/protocol';
 import { findLeaderPartition } from '../replica/topic-lookup.ts';
 import { producerStateFull } from '../transactions/producer-admission.ts';
 import { rejected, type AppendRejection, type CheckResult } from './append-check.ts';
@@ -45,6 +45,10 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
   }
 
   const config = broker.topicConfigs.of(topic.name);
+  // A record that is accepted during a restore would precede older ones, and compaction would keep the wrong value.
+  if (config.isRestoreIncomplete && (origin.kind !== 'client' || origin.clientId !== restoreClientId)) {
+    return result.fail(ErrorCode.LEADER_NOT_AVAILABLE, `topic ${topic.name} accepts no writes until its restore has finished`);
+  }
   const checks = broker.checks.of(topic.name, config, origin);
   for (const check of checks) {
     if (check.kind === 'readOnly') return result.fail(ErrorCode.INVALID_REQUEST, check.messageFor(topic.name));

@@ -194,7 +194,7 @@ export class BackupService implements BrokerFeature {
       if (!topicConfigs.of(name).isRestoreIncomplete) continue;
       return [
         ...warnings,
-        `the restore of topic ${name} has not finished, so it serves no records; delete it if that was interrupted`,
+        `the restore of topic ${name} has not finished, so clients cannot use it; delete it if that was interrupted`,
       ];
     }
     return warnings;

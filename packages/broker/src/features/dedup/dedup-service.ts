@@ -97,11 +97,15 @@ export class DedupService implements BrokerFeature {
     return leader?.check(idsOf(), batch, pendingIds) ?? notReady;
   }
 
-  /** Returns null if the topic does not deduplicate. A mirrored topic accepts no records from clients. */
-  #settingsKeyOf(topicName: string, { dedupWindowMs, dedupsUntilFinished, mirrored }: TopicConfig): string | null {
+  /**
+   * Returns null if the topic does not deduplicate. A mirrored topic accepts no records from clients. A restore writes records in
+   * quick succession that were once more than a window apart.
+   */
+  #settingsKeyOf(topicName: string, config: TopicConfig): string | null {
+    const { dedupWindowMs, dedupsUntilFinished, mirrored, isRestoreIncomplete } = config;
     // A queue whose window is set to 0 still checks the ids of redriven jobs, and of repeating jobs that must not overlap.
     const hasIds = dedupWindowMs > 0 || dedupsUntilFinished || this.#broker.queues.hasQueueConfigs(topicName);
-    return hasIds && mirrored === null
+    return hasIds && mirrored === null && !isRestoreIncomplete
       ? `${dedupWindowMs} ${dedupsUntilFinished} ${this.#broker.queues.idScopeOf(topicName)}`
       : null;
   }

@@ -49,7 +49,7 @@ export class BinaryIds {
       for (const batch of batches) {
         const baseOffset = batchBaseOffset(batch, 0);
         await broker.copier
-          .withRecords(batch, decompressionCeilingBytes, (records) => addKeys(records, baseOffset, keys))
+          .withRecords(batch, decompressionCeilingBytes, (records) => addExactIds(records, baseOffset, keys))
           // A batch that cannot be decoded keeps its lossy ids, and must not keep the others from loading.
           .catch((error: unknown) => broker.onError(replica.topicName, error));
       }
@@ -57,11 +57,12 @@ export class BinaryIds {
   }
 }
 
-function hasLossyMarker({ buffer, byteOffset, length }: Uint8Array): boolean {
+export function hasLossyMarker({ buffer, byteOffset, length }: Uint8Array): boolean {
   return Buffer.from(buffer, byteOffset, length).includes(lossyMarker);
 }
 
-function addKeys(records: Uint8Array, baseOffset: Offset, keys: Map<Offset, string>): void {
+/** Adds the exact key of each binary id in a batch's uncompressed records to `keys`. */
+export function addExactIds(records: Uint8Array, baseOffset: Offset, keys: Map<Offset, string>): void {
   for (const cursor = new RecordCursor(records); !cursor.isAtEnd();) {
     cursor.advance();
     const id = scanHeaders(cursor).headers.find(({ key }) => key === 'deliver-id')?.value ?? null;

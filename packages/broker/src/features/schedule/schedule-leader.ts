@@ -34,6 +34,7 @@ const maxReadBytes = 256 << 10;
 const maxRunning = 32;
 const countCheckMs = 10;
 const idLookupTimeoutMs = 1_000;
+const restoreCheckMs = 100;
 const errorBackoffMs = 1_000;
 /** The longest sleep while records are pending, because timers do not react to wall-clock changes. */
 const maxWaitMs = 1_000;
@@ -227,6 +228,11 @@ export class ScheduleLeader implements LeaderTask {
         this.#isLoaded = true;
         this.#unloadedReason = null;
         this.#replayError = null;
+        // An interrupted restore is repeated from the start, so it must not have delivered anything.
+        if (broker.topicConfigs.of(replica.topicName).isRestoreIncomplete) {
+          await sleep(broker.timers, restoreCheckMs);
+          continue;
+        }
         this.#begin();
         if (broker.clock.monotonicMs() >= this.#nextUpkeepMs) await this.#deleteDelivered();
         if (!this.#isWoken) await this.#waitUntilDue();

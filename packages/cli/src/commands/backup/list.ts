@@ -27,7 +27,7 @@ export const command = defineCommand({
     }),
   run: (args, context) => {
     const { out } = context;
-    const atMs = parseAt(args.at, (message) => out.warn(message));
+    const atMs = parseAt(args.at, { warn: (message) => out.warn(message) });
     return withSource(args, context, async ({ platform, store }) => {
       const folders = await (await fromBroker('findBackups'))(store, platform, args.backup ?? null);
       const rows: Row[] = [];

@@ -35,7 +35,7 @@ import type { Output } from '../../output/output.ts';
 import { expectWritten } from '../../output/stdout.ts';
 import { readPlanFile } from '../../offset-plan.ts';
 import { offerUndo, warnOfPlan, warnOfUnconfirmedReplay } from '../../reset-notes.ts';
-import { parseDuration, parseTimestamp } from '../../input/quantities.ts';
+import { parseDuration, parseZonedTimestamp } from '../../input/quantities.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -48,7 +48,10 @@ export const command = defineCommand({
       .option('to-current', flag('Keep the current offsets; useful with --export'))
       .option('to-offset', integer('to-offset', 'Reset to this offset', { min: 0 }))
       .option('shift-by', integer('shift-by', 'Shift by this many records; a negative value moves back'))
-      .option('to-datetime', text('to-datetime', 'Reset to the first record at or after this time (UTC), such as -1h'))
+      .option(
+        'to-datetime',
+        text('to-datetime', 'Reset to the first record at or after this time, such as -1h or 2026-11-22T09:00Z'),
+      )
       .option('by-duration', text('by-duration', 'Reset to this long ago, such as PT1H30M or 90m'))
       .option('from-file', text('from-file', 'A CSV file of topic,partition,offset'))
       .option('to-group', text('to-group', 'Copy the offsets of another group'))
@@ -153,7 +156,7 @@ function targetOf(args: TargetArgs, group: string, out: Output): ResetTarget {
   if (args['to-offset'] !== undefined) targets.push({ kind: 'offset', offset: args['to-offset'] });
   if (args['shift-by'] !== undefined) targets.push({ kind: 'shift', by: args['shift-by'] });
   if (args['to-datetime'] !== undefined)
-    targets.push({ kind: 'timestamp', timestamp: parseTimestamp(args['to-datetime'], '--to-datetime') });
+    targets.push({ kind: 'timestamp', timestamp: parseZonedTimestamp(args['to-datetime'], '--to-datetime') });
   if (args['by-duration'] !== undefined)
     targets.push({ kind: 'timestamp', timestamp: Date.now() - parseDuration(args['by-duration'], '--by-duration') });
   if (args['from-file'] !== undefined) {

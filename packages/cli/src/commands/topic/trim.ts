@@ -16,7 +16,7 @@ import { selectPartitions } from '../../find-topic.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
 import { pinTopics } from '../../input/pin-topics.ts';
 import { flag, integer, text } from '../../input/options.ts';
-import { parseTimestamp } from '../../input/quantities.ts';
+import { parseZonedTimestamp } from '../../input/quantities.ts';
 import { exitCodeOfOutcomes, printDone } from '../../outcomes.ts';
 
 export const command = defineCommand({
@@ -24,7 +24,7 @@ export const command = defineCommand({
     yargs
       .positional('topic', { type: 'string', demandOption: true, describe: 'A topic, or topic:0,1 for specific partitions' })
       .option('all', flag('Delete all records'))
-      .option('before', text('before', 'Delete up to the first record at or after this time, such as -7d or 2026-11-22 (UTC)'))
+      .option('before', text('before', 'Delete up to the first record at or after this time, such as -7d or 2026-11-22T00:00Z'))
       .option('before-offset', integer('before-offset', 'Delete the records below this offset', { min: 0 }))
       .option('dry-run', flag('Show what would be deleted')),
   run: async (args, context) => {
@@ -90,7 +90,7 @@ function boundaryOf(isAll: boolean, before: string | undefined, offset: number |
   if (problem !== null) throw new UsageError(`--before: ${problem}`);
   const given: TrimBoundary[] = [
     ...(isAll ? ['latest' as const] : []),
-    ...(before === undefined ? [] : [{ timestamp: parseTimestamp(before, '--before') }]),
+    ...(before === undefined ? [] : [{ timestamp: parseZonedTimestamp(before, '--before') }]),
     ...(offset === undefined ? [] : [{ offset }]),
   ];
   const [boundary] = given;

@@ -93,7 +93,7 @@ function isMarker(batch: Buffer): boolean {
   return isControlBatch(batch, 0) && isTransactionalBatch(batch, 0);
 }
 
-function* batchesIn(batches: Buffer | null): Generator<Buffer> {
+export function* batchesIn(batches: Buffer | null): Generator<Buffer> {
   if (batches === null) return;
   for (const position of eachBatch(batches)) yield batches.subarray(position, endOfBatch(batches, position));
 }

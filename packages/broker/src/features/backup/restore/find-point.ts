@@ -22,6 +22,8 @@ export interface OpenPoint extends RestorePoint {
    * one of them if it were intact.
    */
   readonly skipped: readonly string[];
+  /** Decrypts the metadata of another point with the same key. Throws BackupError. */
+  readonly openImageOf: (other: RestorePoint) => MetadataImage;
 }
 
 /**
@@ -63,9 +65,13 @@ export async function openPoint(
   if (point === null) throw await noSuchPoint(folder, choice);
   const skipped: string[] = [];
   if ('atMs' in choice) await folder.firstPointFrom(point.header.sequence + 1, ({ message }) => skipped.push(message));
+  const key = new BackupKey(encryptionKey);
+  return { ...point, folder, image: openImage(point, key), skipped, openImageOf: (other) => openImage(other, key) };
+}
+
+function openImage(point: RestorePoint, key: BackupKey): MetadataImage {
   try {
-    const image = decodeSnapshot(point.openMetadata(new BackupKey(encryptionKey)), { index: 0, term: 0 });
-    return { ...point, folder, image, skipped };
+    return decodeSnapshot(point.openMetadata(key), { index: 0, term: 0 });
   } catch (error) {
     if (!(error instanceof MetadataFormatError)) throw error;
     throw new BackupError('NEWER_BACKUP', error.message, 'use the release that made the backup, or a later one');
