@@ -15,19 +15,21 @@ import {
   fetchGroupPositions,
   listAcls,
   listScheduledRecords,
+  setPassword,
   TransactionalProducer,
   type Acl,
   type Cluster,
   type ConfigResource,
   type ForEachTopicPart,
 } from '@jackdaw/client';
+import { retryUntil } from '@jackdaw/harness';
 import { Queue, RejectJobError, Worker } from '@jackdaw/queue';
 import type { TestCluster } from '@jackdaw/testing';
 
 /** The broker configs that the fixture needs, in the cluster that has it and in the one that gets it. */
 export const everyPartConfig = {
   'authorizer.class.name': 'StandardAuthorizer',
-  'super.users': 'User:ANONYMOUS',
+  'super.users': 'User:ANONYMOUS;User:admin',
   'schema.registry.port': 0,
 };
 
@@ -93,12 +95,7 @@ async function buildOrders(jackdaw: TestCluster, client: Cluster): Promise<void>
     { topic: 'orders', partition: 1, offset: 0 },
   ]);
   await createAcls(client, ordersAcls);
-  const response = await fetch(`${jackdaw.schemaRegistryUrl}/subjects/orders-value/versions`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ schema: '"string"' }),
-  });
-  assert.equal(response.status, 200, await response.text());
+  await callRegistry(jackdaw, 'POST', '/subjects/orders-value/versions', { schema: '"string"' });
 }
 
 async function buildSchedules(jackdaw: TestCluster): Promise<void> {
@@ -211,7 +208,7 @@ export async function describeEveryPart(jackdaw: TestCluster): Promise<ForEachTo
     inheritedRetention: [effective['retention.ms'], effective['cleanup.policy']],
     protection: effective['jackdaw.protected'],
     accessRules: (await listAcls(client, { resourceType: 'TOPIC' })).map(aclText).sort(),
-    schemas: await (await fetch(`${jackdaw.schemaRegistryUrl}/subjects/orders-value/versions/latest`)).json(),
+    schemas: await callRegistry(jackdaw, 'GET', '/subjects/orders-value/versions/latest'),
     groupOffsets: { billing: await nextValuesOf('billing'), shipping: await nextValuesOf('shipping') },
     groupConfigs: { shipping: await groupConfigsOf('shipping'), pay: await groupConfigsOf('pay') },
     companions: topics.map(({ name, errorCode, partitions }) => `${name} ${errorCode} ${partitions.length}`).sort(),
@@ -235,6 +232,18 @@ async function jobStatesOf(jackdaw: TestCluster): Promise<string[]> {
   } finally {
     await queue.close();
   }
+}
+
+/** The registry of a cluster with an authorizer needs a login, so this first creates the user that it logs in as. */
+export async function callRegistry(jackdaw: TestCluster, method: string, path: string, body?: object): Promise<unknown> {
+  await setPassword(await jackdaw.client(), 'admin', { password: 'secret', mechanisms: ['SCRAM-SHA-512'], iterations: 4096 });
+  const headers = { 'content-type': 'application/json', authorization: `Basic ${btoa('admin:secret')}` };
+  return await retryUntil(`${method} ${path}`, async () => {
+    const response = await fetch(jackdaw.schemaRegistryUrl + path, { method, headers, body: JSON.stringify(body) ?? null });
+    const result: unknown = await response.json();
+    assert.equal(response.status, 200, JSON.stringify(result));
+    return result;
+  });
 }
 
 /** Null removes a config. */

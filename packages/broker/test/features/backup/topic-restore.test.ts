@@ -43,7 +43,7 @@ test("neither a topic's growth nor the loss of another topic counts as an earlie
   assert.equal(await lossIn([{ other1: 9 }, { other2: 5, orders1: 0 }, { other2: 0, orders1: 7 }, { orders1: 7 }]), null);
 });
 
-test('the search for an earlier loss finds the last point of an older topic, however long ago and briefly it existed', async () => {
+test('the search for an earlier loss finds an older topic, however briefly it existed', async () => {
   const gap = Array.from({ length: 50 }, () => ({}));
   assert.equal(await lossIn([...gap, { orders1: 1 }, { orders1: 2 }, ...gap, { orders2: 9 }]), 'deleted after 52');
 });

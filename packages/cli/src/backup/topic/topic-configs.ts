@@ -50,7 +50,7 @@ export function planConfigs({ point, out, isCopy, givenConfigs, topics, obstacle
     // A copy has no workers, so as a queue it would keep its records forever. The other config refers to the original's offsets.
     const marks = isCopy ? [promotedFromKey, queueRoleKey, queueRevisionKey] : [promotedFromKey];
     for (const [key, value] of overrides) if (!dropped.includes(key) && !marks.includes(key)) configs.set(key, value);
-    const delivers = scheduledTopicOf(configs) !== null;
+    const delivers = !isCopy && scheduledTopicOf(overrides) !== null;
     for (const [key, value] of given) configs.set(key, value);
     if (delivers !== (scheduledTopicOf(configs) !== null)) {
       const hint = 'restore the topic under its own name for its pending records, or with --as for all of its records';
