@@ -26,7 +26,7 @@ test('the commands of the page bring back a deleted topic, and then a cluster th
       const { stdout } = await machines.run(1, 'jackdaw backup status --exit-code', { extra: ['-o', 'json'] });
       const { newestPoint } = JSON.parse(stdout) as { newestPoint: { timeMs: number } };
       assert.ok(newestPoint.timeMs > nowMs);
-      return new Date(newestPoint.timeMs).toISOString().slice(11, 23);
+      return new Date(newestPoint.timeMs).toISOString().slice(11);
     };
     return retryUntil('a restore point', attempt, { timeoutMs: 60_000 });
   };
@@ -36,7 +36,7 @@ test('the commands of the page bring back a deleted topic, and then a cluster th
   await machines.until('jackdaw topic create orders --partitions 1 --replication-factor 3');
   expectExit(await machines.run(1, 'jackdaw produce orders', { input: 'one\ntwo\n' }), 0, /^/);
   assert.equal(await machines.until('jackdaw consume orders --from-beginning -n 1 --group billing'), 'one\n');
-  replacements.set('14:05', await nextPointTime());
+  replacements.set('14:05Z', await nextPointTime());
   expectExit(await machines.run(1, 'jackdaw produce orders', { input: 'too late\n' }), 0, /^/);
   await machines.until('jackdaw topic delete orders --yes');
   await nextPointTime();
