@@ -154,7 +154,15 @@ export {
 } from './admin/unread-records.ts';
 export { PageReader, type PageReaderOptions } from './redrive/page-reader.ts';
 export { previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
-export { applyTrim, hasDeliveryDelay, planTrims, epochTimeProblem, type Trim, type TrimBoundary } from './admin/trim.ts';
+export {
+  applyTrim,
+  deliveryDelayKey,
+  hasDeliveryDelay,
+  planTrims,
+  epochTimeProblem,
+  type Trim,
+  type TrimBoundary,
+} from './admin/trim.ts';
 export { apiNameOf, type AnyApi, type Api } from './wire.ts';
 export {
   brokerVersions,
@@ -217,7 +225,17 @@ export { describePrincipal, fetchGroupAclWarning, type PrincipalDescription } fr
 export { describeSickBrokers, readmitBroker, sidelineBroker, type BrokerFault, type SickBroker } from './admin/sick-brokers.ts';
 export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
 export { checkAcl, fetchAclObstacle } from './admin/acl-checks.ts';
-export { aclText, createAcls, deleteAcls, listAcls, type Acl, type AclFilter, type AclOptions } from './admin/acls.ts';
+export {
+  aclOf,
+  aclText,
+  mayCreateAcls,
+  createAcls,
+  deleteAcls,
+  listAcls,
+  type Acl,
+  type AclFilter,
+  type AclOptions,
+} from './admin/acls.ts';
 export {
   alterConfigs,
   isDynamicConfig,
@@ -364,6 +382,13 @@ export { createQueue, describeQueueSupport, type InspectedQueue, type QueueResou
 export { parseQueueOptions, toCount, toDurationMs, toFlag } from './queues/parse-options.ts';
 export { CancellationResults } from './queues/cancellation-results.ts';
 export { describeDependent, type TopicDependent } from './admin/topic-dependents.ts';
+export { companionsOf, topicsNamedBy, type Companions, type TopicCatalog } from './moves/companions.ts';
+export { unacceptedObstacles, type Obstacle } from './moves/obstacles.ts';
+export { topicParts, type ForEachTopicPart, type TopicPart } from './moves/topic-parts.ts';
+export { unfinishedJobs, type JobProgress } from './moves/unfinished-jobs.ts';
+export { parseFormerTopics } from './redrive/former-topics.ts';
+export { parseRedriveEntry, redriveEntryOf, redriveKeysOf } from './redrive/redrive-log.ts';
+export { clampRanges, mergeRanges, rangeAt, subtractRanges, type OffsetRange } from './redrive/offset-ranges.ts';
 export { deleteQueue } from './queues/delete-queue.ts';
 export {
   defaultListedJobs,
