@@ -81,6 +81,11 @@ export function supportsAcksOneMode(image: Pick<ImageContents, 'features'>): boo
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/** Whether a topic may set `jackdaw.schema.origin`. A controller of 0.8.0 would reject later changes to that topic's configs. */
+export function supportsSchemaOrigin(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /**
  * Whether leaders record when batches with old timestamps arrive (B24). A broker of 0.8.0 would delete them by their timestamps.
  */

@@ -26,8 +26,9 @@ import {
   validateTopicConfig,
   validateTopicConfigs,
 } from '../config/validate.ts';
+import { schemaOriginKey } from '../config/schema-origin.ts';
 import { validateBrokerConfigChange } from '../config/validate-broker.ts';
-import { supportsAcksOneMode, supportsUnsetMinIsr } from '../features.ts';
+import { supportsAcksOneMode, supportsSchemaOrigin, supportsUnsetMinIsr } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
 import { describedOverrides } from '../mirrors/mirror-configs.ts';
@@ -92,6 +93,10 @@ export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<s
   if (overrides.has(acksOneModeKey) && !supportsAcksOneMode(image)) {
     const remedy = "Finish the upgrade with `jackdaw cluster features upgrade`, or set it in the brokers' config files.";
     return apiError('INVALID_CONFIG', `${acksOneModeKey} can be set on a topic only from jackdaw.version 8. ${remedy}`);
+  }
+  if (overrides.has(schemaOriginKey) && !supportsSchemaOrigin(image)) {
+    const remedy = 'Finish the upgrade with `jackdaw cluster features upgrade`.';
+    return apiError('INVALID_CONFIG', `${schemaOriginKey} can be set only from jackdaw.version 8. ${remedy}`);
   }
   const message = validateTopicConfigs(overrides);
   return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
