@@ -39,7 +39,7 @@ test('topics and queues that are created while a broker is down get three replic
   }
 });
 
-test('queues and schemas follow a stricter minimum ISR of the cluster, but are not created with a weaker one', async (context) => {
+test('queues and schemas follow the cluster to a stricter minimum ISR, but not to a weaker one', async (context) => {
   for (const [clusterWide, expected] of [
     ['3', '3'],
     ['1', '2'],
