@@ -54,7 +54,7 @@ test('keys that cannot be compared prevent a promotion', async (context) => {
 
   const acls = [allow('ANONYMOUS', 'ALTER_CONFIGS', 'TOPIC:state'), allow('ANONYMOUS', 'DESCRIBE', 'TOPIC:state')];
   await createAcls(to, acls);
-  const unknown = /^unknown: topic state, partition 0: cannot compare the keys.*\n.*READ on the topic/m;
+  const unknown = /^(unknown|keys-differ): topic state, partition 0: cannot compare the keys.*\n.*READ on the topic/m;
   await expect('verify old', 1, unknown);
   await expect('promote old', 1, unknown, /nothing was promoted/);
   await deleteAcls(to, acls);

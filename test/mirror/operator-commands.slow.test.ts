@@ -85,7 +85,7 @@ test('a topic that was promoted with a loss does not block the promotion of the 
   await expect('promote old', 4, /payments +open to clients/, /^difference: topic orders lacks 1 record/m, /promoted earlier/);
 });
 
-test('with a dead source, promote --now asks and delete only warns', async (context) => {
+test('with a dead source, promote --now asks and delete fails', async (context) => {
   const { source, to, expect, untilComplete } = await migration(context);
   await source.createTopic('orders');
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
@@ -94,7 +94,8 @@ test('with a dead source, promote --now asks and delete only warns', async (cont
   await expect('promote old --timeout 2s', 1, /cannot read the topics of the source cluster/, /nothing was promoted/);
   await expect('promote old --now', 2, /cannot read the topics of the source cluster/, /requires confirmation/);
   await expect('promote old --now --yes', 0, /orders +open to clients/);
-  await expect('delete old', 0, /^warning: cannot read the topics of the source cluster/m);
+  await expect('delete old --timeout 2s', 1, /^source-unreadable: cannot read the topics of the source cluster/m);
+  await expect('delete old --timeout 2s --accept source-unreadable', 0);
 });
 
 test('a broker limits the duration and the number of reads from a source that does not respond', async (context) => {
@@ -151,7 +152,7 @@ test('the dry run shows sizes, groups and unreadable topics, and alter replaces 
   await expect(`create old --source ${file}`, 3, /^hint: check .* the ssl\.\* settings in .*source\.properties/m);
   write('first');
   await expect(
-    `create old --source ${file} --dry-run --exclude-group test`,
+    `create old --source ${file} --dry-run --exclude-group test --accept open-target`,
     0,
     /^orders +orders +1 +unknown /m,
     /^unreadable .* it cannot be read/m,
@@ -163,7 +164,7 @@ test('the dry run shows sizes, groups and unreadable topics, and alter replaces 
     allow('mirror', 'DESCRIBE', 'TOPIC:__consumer_offsets'),
   ]);
   await expect(
-    `create old --source ${file} --exclude unreadable`,
+    `create old --source ${file} --exclude unreadable --accept open-target`,
     0,
     /^to copy: 2\.0 KiB; disk space needed with replication: 2\.0 KiB/m,
   );

@@ -101,6 +101,7 @@ test('a queue whose settings the target rejects reports that, and loses no jobs 
   await retryUntil('a problem', async () =>
     JSON.stringify(await describeMirrors(to, { mirror: 'old' })).includes('cannot copy the configs of the group of queue mail'),
   );
+  await expect('promote old --timeout 2s', 1, /^group-config: cannot copy the configs of the group of queue mail/m);
   await expect('promote old --now -y', 0);
   const { resources } = await createQueue(to, 'mail', parseQueueOptions({}));
   assert.ok(resources.every(({ exists }) => exists));
@@ -172,4 +173,71 @@ test('a user who may only read a promoted dead-letter topic gets the same count'
     (await describeConfigs(to, [{ type: 'topic', name: 'dlq.mail' }], { keys }))[0]?.error !== undefined;
   await retryUntil('the ACL', () => isDenied(['jackdaw.promoted.from', 'retention.ms']));
   assert.equal((await DeadLetterTopic.open(to, 'dlq.mail', { maxBatchBytes: 1 << 20 })).count, 0);
+});
+
+test('a queue that is selected and promoted by its name moves with its other topics and its group', async (t) => {
+  const { source, target, to, expect, untilComplete } = await migration(t);
+  const old = new Queue('mail', { brokers: source.bootstrapServers });
+  const queue = new Queue('mail', { brokers: target.bootstrapServers });
+  t.after(() => Promise.all([old.close(), queue.close()]));
+  await source.createTopic('unrelated');
+  await old.create({ partitions: 1 });
+  for (const jobId of ['removed', 'waiting']) await old.add(1, { jobId });
+  await old.add(1, { jobId: 'delayed', delay: '1h' });
+  assert.ok(await old.remove('removed'));
+  await expect(`create old --source ${source.bootstrapServers} --topic mail --group other`, 0, /including .*mail\.schedule/);
+  await setConfigs(to, 'mirror', 'old', { 'promotion.idle.ms': '0', 'refresh.interval.ms': '200' });
+  await untilComplete();
+  await expect('promote old mail', 0, ...mailTopics.map((topic) => new RegExp(`^${topic} +open to clients`, 'm')));
+  assert.deepEqual((await queue.getJobs()).map(({ id }) => id).sort(), ['delayed', 'waiting']);
+});
+
+test('a queue without its other topics or its group is not promoted', async (t) => {
+  const { source, from, to, expect, findings } = await migration(t);
+  await createQueue(from, 'mail', parseQueueOptions({}));
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: 'mail', 'groups.exclude': 'mail' });
+  await retryUntil('the problems', async () => (await findings()).some(({ code }) => code === 'companions'));
+  await untilCaughtUp(to, 1);
+  await expect(
+    'promote old',
+    1,
+    /^companions: topic mail belongs with mail\.schedule, dlq\.mail, which the mirror does not select/m,
+    /^job-states: .* because its group is excluded/m,
+  );
+  await expect('promote old --accept companions,job-states', 0, /mail +open to clients/);
+});
+
+test('thousands of jobs that finished behind an unfinished one do not run again', async (t) => {
+  const { source, target, to, expect, untilComplete } = await migration(t);
+  const old = new Queue<number>('mail', { brokers: source.bootstrapServers });
+  const queue = new Queue<number>('mail', { brokers: target.bootstrapServers });
+  t.after(() => Promise.all([old.close(), queue.close()]));
+  await old.create({ partitions: 1, backoff: '1h', maxBackoff: '1h' });
+  // Every other job fails, so the states need more than one request to read, and more than one to write.
+  const count = 5_000;
+  await Promise.all(Array.from({ length: count }, (_, i) => old.add(i)));
+  let runs = 0;
+  const failEven = ({ data }: { data: number }): void => {
+    runs++;
+    if (data % 2 === 0) throw new Error('later');
+  };
+  const first = new Worker('mail', failEven, { brokers: source.bootstrapServers, concurrency: 100, onError: () => undefined });
+  t.after(() => first.close());
+  await retryUntil('every first attempt', () => Promise.resolve(runs >= count));
+  await first.close();
+  const counts = await old.counts();
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  // This makes the partition's leader load the state before the mirror has completed it.
+  await queue.getJobs({ limit: 1 });
+  await expect('promote old', 0);
+  assert.deepEqual(await queue.counts(), counts);
+
+  await queue.add(-1);
+  const ran: number[] = [];
+  const second = new Worker<number>('mail', ({ data }) => void ran.push(data), { brokers: target.bootstrapServers });
+  t.after(() => second.close());
+  await retryUntil('the new job', () => Promise.resolve(ran.includes(-1)));
+  await second.close();
+  assert.deepEqual(ran, [-1]);
 });

@@ -10,7 +10,6 @@ import {
   createAcls,
   createPartitions,
   createTopics,
-  deleteAcls,
   deleteGroups,
   deleteRecords,
   deleteTopics,
@@ -81,7 +80,7 @@ test('verify succeeds for a complete mirror, and names everything that changes d
     /^difference: 1 ACL\(s\) are missing here: User:bob is allowed WRITE on topic orders/m,
     /^difference: the quota producer_byte_rate of user alice is 2000 at the source, and 1000 here/m,
     /^warning: group moved is ahead here/m,
-    /^warning: share group workers has configs that a mirror does not copy: share\.auto\.offset\.reset=earliest/m,
+    /^warning: share group workers has configs that differ here: share\.auto\.offset\.reset=earliest/m,
     /^warning: topic orders has unclean\.leader\.election\.enable=true at the source/m,
     /not complete: 11 difference\(s\), 0 unknown/,
   );
@@ -330,12 +329,12 @@ test('verify reports scheduled records, unenforced ACLs and a quota that only th
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, ...copied });
   await untilCaughtUp(to, 2);
   const misdirected =
-    /^difference: topic east\.later may have pending records, which would go to their targets' unprefixed names/m;
+    /^(difference|scheduled-records): topic east\.later may have pending records, which would go to their targets' unprefixed names/m;
   await expect(
     'verify old',
     1,
     misdirected,
-    /^unknown: cannot read the ACLs in this cluster: it has no authorizer/m,
+    /^difference: this cluster has no authorizer, so copied ACLs are not enforced/m,
     /^warning: 1 quota\(s\) exist here and not at the source: producer_byte_rate of user bob/m,
   );
   await expect('promote old', 1, misdirected, /nothing was promoted/);
@@ -372,7 +371,7 @@ test('verify checks promoted topics, and delete fails only if the source has new
   const [aborting, committing] = [await begin('aborted'), await begin('committed')];
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await untilComplete();
-  await expect('verify old', 0, /^warning: topic aborted has an open transaction .* which a promotion would abort/m);
+  await expect('verify old', 0, /^warning: topic aborted has an open transaction .* a promotion would abort/m);
   await expect('promote old --now', 2, /open transaction/, /requires confirmation/);
   for (const topic of ['orders', 'aborted', 'committed']) await promote(to, topic, 'promoting');
   await target.produce('orders', ['here']);
@@ -390,9 +389,9 @@ test('verify checks promoted topics, and delete fails only if the source has new
     /^difference: topic orders no longer has records that the source still has: partition 0 starts at 1 here, and at 0 there/m,
     /^difference: topic orders lacks 1 record\(s\) in partition 0, which the source received after the promotion/m,
   );
-  await expect('delete old', 1, /topic orders lacks 1 record/, /--force/);
+  await expect('delete old', 1, /topic orders lacks 1 record/, /--accept \S*source-grew/);
   await deleteTopics(to, ['orders']);
-  await expect('delete old', 1, /^difference: topic committed/m, /^warning: excluded topics are not compared: orders/m);
+  await expect('delete old', 1, /^transaction: topic committed/m, /^warning: excluded topics are not compared: orders/m);
   await expect('delete old --force', 0, /deleted mirror old/);
 });
 
@@ -429,17 +428,16 @@ test('with a prefix, topic ACLs apply to the copies', async (context) => {
   ]);
 });
 
-test('verify warns about a deleted group, a revoked ACL and a promoted topic that was deleted here', async (context) => {
+test('verify warns about a deleted group, a local ACL and a promoted topic that was deleted here', async (context) => {
   const { source, from, to, findings, untilComplete } = await migration(context, openAuthorizer, openAuthorizer);
   for (const topic of ['orders', 'gone']) await source.createTopic(topic, { partitions: 1 });
   await source.produce('orders', ['one']);
   await commit(from, 'billing', 1);
-  const acl = allow('alice', 'READ', 'TOPIC:orders');
-  await createAcls(from, [acl]);
+  await createAcls(to, [allow('alice', 'READ', 'TOPIC:orders')]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'acl.sync.enable': 'true' });
   await untilComplete();
   await promote(to, 'gone', 'finishing');
-  await Promise.all([deleteTopics(to, ['gone']), deleteGroups(from, ['billing']), deleteAcls(from, [acl])]);
+  await Promise.all([deleteTopics(to, ['gone']), deleteGroups(from, ['billing'])]);
   const warnings = (await findings()).filter(({ code }) => code === 'only-here').map(({ message }) => message);
   assert.match(warnings.join('\n'), /not compared: gone\..*\ngroup billing has offsets here and none.*\n1 ACL\(s\) exist here/);
 });

@@ -26,7 +26,7 @@ test('--acls warns without an authorizer, and the status lists unenforced ACLs',
   const { source, from, to, expect } = await migration(context, open);
   await source.createTopic('orders');
   await createAcls(from, [allow('alice', 'READ', 'GROUP:billing')]);
-  const create = `create old --source ${source.bootstrapServers} --acls`;
+  const create = `create old --source ${source.bootstrapServers} --acls --accept open-target`;
   const unenforced = /this cluster has no authorizer/;
   const remedy = /authorizer\.class\.name.*drop --acls/;
   await expect(`${create} --dry-run`, 0, unenforced, remedy);
@@ -69,7 +69,8 @@ test('delete fails if the source may hide selected topics', async (context) => {
   await untilComplete();
   await promote(to, 'orders', 'finishing');
   await createAcls(from, allBut('CLUSTER:kafka-cluster', 'DESCRIBE'));
-  await expect('delete old', 0, /^warning: the source may have selected topics that it hides/m);
+  await expect('delete old', 1, /^hidden: the source may have selected topics that it hides/m, /--accept hidden$/m);
+  await expect('delete old --accept hidden', 0, /accepted hidden/);
 });
 
 test('a denial at the source names the missing ACL', async (context) => {
@@ -84,7 +85,11 @@ test('a denial at the source names the missing ACL', async (context) => {
     /ACLs.*the mirror's user needs DESCRIBE on the source cluster/,
     /quotas.*the mirror's user needs DESCRIBE_CONFIGS on the source cluster/,
   ];
-  await expect(`create old --source ${source.bootstrapServers} --acls --quotas`, 0, /needs DESCRIBE_CONFIGS on it/);
+  await expect(
+    `create old --source ${source.bootstrapServers} --acls --quotas --accept source-unreadable`,
+    0,
+    /needs DESCRIBE_CONFIGS on it/,
+  );
   for (const denial of denials) await untilProblem(to, denial);
   await expect('verify old', 1, ...denials);
 });

@@ -102,7 +102,8 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
   [
     'mirror promote',
     [
-      ['mirror promote old', 'run this after all producers have stopped'],
+      ['mirror promote old', 'run this after all producers and consumers have stopped'],
+      ['mirror promote old --accept group-active', 'go ahead although a consumer is still running at the source'],
       ['mirror promote old orders --now', 'promote without waiting for an unavailable source'],
     ],
   ],

@@ -212,6 +212,7 @@ export { describeSickBrokers, readmitBroker, sidelineBroker, type BrokerFault, t
 export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
 export { checkAcl, fetchAclObstacle } from './admin/acl-checks.ts';
 export {
+  aclFilterToWire,
   aclOf,
   aclText,
   mayCreateAcls,

@@ -131,6 +131,14 @@ export function supportsUnscheduledSearch(image: Pick<ImageContents, 'features'>
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/**
+ * Whether the metadata can record which ACLs a mirror has copied, whether its source topics are protected, and the obstacles that
+ * a promotion has accepted. A controller of 0.8.0 would drop or reject them.
+ */
+export function supportsCompleteMoves(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

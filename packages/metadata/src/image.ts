@@ -213,6 +213,7 @@ export class MetadataImage {
           delta?.mirrors,
         );
       case 'removeMirror':
+        this.#access.onMirrorDeleted(record.name);
         return this.#mirrors.setConfigs(record.name, noOverrides, delta?.mirrors);
       case 'mirrorTopic':
         return this.#replayMirrorTopic(record, delta);

@@ -43,6 +43,7 @@ export {
   supportsOffsetJumps,
   supportsStoreRecords,
   supportsRecopy,
+  supportsCompleteMoves,
   supportsIdPartitioning,
   supportsUnscheduledSearch,
   transactionVersionFeature,

@@ -8,6 +8,7 @@ import {
   queueNames,
   queueRoleKey,
   redriveLogOf,
+  schemasTopic,
 } from '@jackdaw/protocol';
 import type { QueueKind } from '@jackdaw/protocol';
 import { maxConfigValueLength } from './config/parse-value.ts';
@@ -70,7 +71,7 @@ export function missingQueueMarks(image: MetadataImage, changes: readonly Metada
   });
 }
 
-/** Returns the record that adds its source to `jackdaw.promoted.from` of a job topic or dead-letter topic that is promoted. */
+/** Returns the record that adds a promoted topic's source to `jackdaw.promoted.from`, if the topic needs that config. */
 export function promotedFromRecords(
   image: MetadataImage,
   { name, sourceTopicId, copiedEndOffsets }: MirrorTopic,
@@ -78,8 +79,9 @@ export function promotedFromRecords(
   const overrides = image.overridesOf(topicType, name);
   const hasDeadLetters =
     isTrue(overrides.get('errors.deadletterqueue.group.enable')) || image.topicIdsByName.has(redriveLogOf(name));
-  if (!hasDeadLetters && queueKindIn(image, name) === 'none') return [];
-  const item = [sourceTopicId, ...(hasDeadLetters ? copiedEndOffsets : [])].join(':');
+  const hasOffsets = hasDeadLetters || name === schemasTopic;
+  if (!hasOffsets && queueKindIn(image, name) === 'none') return [];
+  const item = [sourceTopicId, ...(hasOffsets ? copiedEndOffsets : [])].join(':');
   const value = overrides.has(promotedFromKey) ? `${overrides.get(promotedFromKey)},${item}` : item;
   if (value.length > maxConfigValueLength) return [];
   return [{ type: 'config', resourceType: topicType, resourceName: name, name: promotedFromKey, value }];

@@ -54,6 +54,7 @@ export function restoredImage(source: MetadataImage, layout: RestoreLayout): Met
     if (record.type === 'partition') image.replay(restoredPartition(record, place, source.isElrEnabled()));
     else if (isKept(record, layout)) image.replay(record);
   }
+  if (layout.dropsMirrors === true) for (const name of source.mirrors.configs.keys()) image.access.onMirrorDeleted(name);
   for (const brokerId of brokerIds) image.replay(registrationOf(brokerId, layout));
   const nextNodeId = Math.max(source.nextNodeId, maxOf(brokerIds) + 1);
   const nextProducerId = source.nextProducerId + skippedProducerIds;

@@ -75,6 +75,7 @@ const everyType: readonly MetadataRecord[] = [
   { type: 'clearElr', topicName: '' },
   {
     type: 'accessControlEntry',
+    mirror: 'old',
     id: testUuid('A', 1),
     resourceType: 2,
     resourceName: 'foo',

@@ -73,15 +73,20 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
   }
   if (source.hasMembers) {
     const message = `${group} still has members at the source, and what they commit after a promotion is not copied`;
-    findings.push({ ...warning, code: 'group-active', message, remedy: 'stop its consumers before you promote its topics' });
+    const remedy =
+      'stop its consumers before you promote its topics; one that was killed stays a member until its session expires';
+    const isPromoted = positions.every(({ topic }) => context.promoted.has(topic));
+    findings.push({ ...warning, code: 'group-active', message, remedy, resolvedBy: 'mirror', isPromoted });
   }
   const configs = source.configs.filter(
     ({ name, value }) => !local.configs.some((one) => one.name === name && one.value === value),
   );
   if (configs.length > 0) {
     const pairs = configs.map(({ name, value }) => `${name}=${value}`);
-    const message = `${group} has configs that a mirror does not copy: ${pairs.join(', ')}`;
-    findings.push({ ...warning, code: 'group-config', message, remedy: 'set them here if you need them' });
+    const message = `${group} has configs that differ here: ${pairs.join(', ')}`;
+    const remedy =
+      'the mirror copies them until it promotes one of the topics of the group; after that, set them here if you need them';
+    findings.push({ ...warning, code: 'group-config', message, remedy });
   }
   return findings;
 }

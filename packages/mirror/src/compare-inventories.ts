@@ -5,6 +5,8 @@
  */
 import { abridged } from '@jackdaw/base';
 import { aclText, mirrorLag, quotaEntityText, type Acl, type MirrorSourceListing, type MirrorStatus } from '@jackdaw/client';
+import { enableAuthorizer, unenforcedAcls } from './acl-copier.ts';
+import { aclKey, covers } from './acl-plan.ts';
 import { compareGroup } from './compare-groups.ts';
 import { compareTopic, copiedEnds, type Copy } from './compare-topics.ts';
 import {
@@ -15,7 +17,7 @@ import {
   type LocalInventory,
   type SourceInventory,
 } from './findings.ts';
-import { aclKey, quotaKey, type QuotaEntry } from './source-inventory.ts';
+import { quotaKey, type QuotaEntry } from './source-inventory.ts';
 import { checkStreamsState, checkUnselectedApplications, lastKnownLostState } from './streams-state.ts';
 
 /** How each section is called in messages, and the option of `mirror alter` that selects more of it. */
@@ -110,26 +112,45 @@ function lastKnownLag({ topics }: MirrorStatus): Finding[] {
 
 function compareAcls(source: MirrorSourceListing['acls'], { acls, status }: LocalInventory): Finding[] {
   if (source.length === 0) return [];
+  if (acls === null) {
+    const remedy = `${enableAuthorizer}, or run \`jackdaw mirror alter ${status.name} --no-acls\``;
+    return [
+      { severity: 'difference', code: 'open-target', resource: '', message: unenforcedAcls, remedy, resolvedBy: 'operator' },
+    ];
+  }
   if ('error' in acls) return [localUnreadable('', 'the ACLs', acls)];
   const here = new Set(acls.map(aclKey));
-  const missing = source.filter((acl) => !here.has(aclKey(acl))).map((acl) => aclText(acl as Acl));
-  if (missing.length === 0) return [];
-  const message = `${missing.length} ACL(s) are missing here: ${abridged(missing)}`;
-  const remedy = reportedProblem(status, 'acl', '') ?? waitRemedy(status);
-  return [{ severity: 'difference', code: 'acl-missing', resource: '', message, remedy, resolvedBy: 'mirror' }];
+  const missing = Map.groupBy(
+    source.filter((acl) => !here.has(aclKey(acl))),
+    (acl) =>
+      status.promoted.length === 0 || (acl.resourceType === 'TOPIC' && status.topics.some(({ topic }) => covers(acl, topic))),
+  );
+  return Array.from(missing, ([isFollowed, some]) => ({
+    code: 'acl-missing',
+    resource: '',
+    message: `${some.length} ACL(s) are missing here: ${abridged(some.map((acl) => aclText(acl as Acl)))}`,
+    ...accessVerdict(isFollowed, reportedProblem(status, 'acl', '') ?? waitRemedy(status)),
+  }));
+}
+
+/** After a promotion, this cluster's operators may have changed an ACL or a quota on purpose, and the mirror leaves it alone. */
+function accessVerdict(isFollowed: boolean, remedy: string): Pick<Finding, 'severity' | 'remedy' | 'resolvedBy'> {
+  return isFollowed
+    ? { severity: 'difference', remedy, resolvedBy: 'mirror' }
+    : { severity: 'warning', remedy: 'change that here, unless the difference is intended', resolvedBy: 'operator' };
 }
 
 function compareQuotas(source: readonly QuotaEntry[], { quotas, status }: LocalInventory): Finding[] {
   if (source.length === 0) return [];
   if ('error' in quotas) return [localUnreadable('', 'the quotas', quotas)];
   const values = new Map(quotas.map((quota) => [quotaKey(quota), quota.value]));
-  const remedy = reportedProblem(status, 'quota', '') ?? waitRemedy(status);
+  const verdict = accessVerdict(status.promoted.length === 0, reportedProblem(status, 'quota', '') ?? waitRemedy(status));
   return source.flatMap((quota): Finding[] => {
     const here = values.get(quotaKey(quota));
     if (here === quota.value) return [];
     const entity = quotaEntityText(Object.fromEntries(quota.entity.map(({ type, name }) => [type, name])));
     const message = `the quota ${quota.key} of ${entity} is ${quota.value} at the source, and ${here ?? 'not set'} here`;
     const code = here === undefined ? 'quota-missing' : 'quota-differs';
-    return [{ severity: 'difference', code, resource: '', message, remedy, resolvedBy: 'mirror' }];
+    return [{ ...verdict, code, resource: '', message }];
   });
 }

@@ -4,10 +4,10 @@
  */
 import { abridged, pushAll } from '@jackdaw/base';
 import { mirrorLag, problemOf, type MirrorStatus, type MirrorTopicStatus, type PromotedTopic } from '@jackdaw/client';
-import { ErrorCode, mirrorSourceTails, promotedFromKey } from '@jackdaw/protocol';
+import { ErrorCode, mirrorSourceTails, promotedFromKey, schemasTopic } from '@jackdaw/protocol';
 import { localUnreadable, reportedProblem, waitRemedy, type Finding, type LocalTopic, type Unreadable } from './findings.ts';
 import type { SourcePartition, SourceTopic } from './source-topics.ts';
-import { isClusterSpecific } from './topic-settings.ts';
+import { isClusterSpecific, isProtected, protectedKey } from './topic-settings.ts';
 
 export type Copy = MirrorTopicStatus | PromotedTopic;
 
@@ -37,6 +37,7 @@ export function compareTopic(
       ...compareStarts(source, copy, local, status),
       ...checkPendingDeletions(source, local, copy, status),
       ...compareConfigs(source, copy, local, status),
+      ...compareProtection(source, copy, local),
     ]),
   ];
 }
@@ -152,9 +153,9 @@ function compareMirrored(source: SourceTopic, copy: MirrorTopicStatus, status: M
   const open = source.partitions.filter(({ lastStableOffset, endOffset }) => lastStableOffset < endOffset);
   if (open.length === 0) return findings;
   const where = partitionsText(open);
-  const message = `topic ${copy.topic} has an open transaction at the source (${where}), which a promotion would abort`;
-  const remedy = 'let its producer commit or abort it';
-  return [...findings, { severity: 'warning', code: 'transaction', message, remedy, resolvedBy: 'operator' }];
+  const message = `topic ${copy.topic} has an open transaction at the source (${where}), whose records a promotion would abort here`;
+  const remedy = 'let its producer commit it, or end it with `jackdaw transaction abort` at the source';
+  return [...findings, { severity: 'warning', code: 'transaction', message, remedy, resolvedBy: 'mirror' }];
 }
 
 function comparePromoted(source: SourceTopic, copy: PromotedTopic): TopicFinding[] {
@@ -168,7 +169,9 @@ function comparePromoted(source: SourceTopic, copy: PromotedTopic): TopicFinding
   );
   if (grown.length > 0) {
     const message = `lacks ${missingText(grown, ends)}, which the source received after the promotion or which --now left behind`;
-    add('difference', 'source-grew', message, `stop the producers at the source, ${keepSource}`);
+    // `verifySchemas` checks whether the new schemas have been imported.
+    if (copy.topic === schemasTopic) add('warning', 'source-grew', message, "repeat the source registry's changes here");
+    else add('difference', 'source-grew', message, `stop the producers at the source, ${keepSource}`);
   }
   const committed = source.partitions.filter(({ tail }) => tail === mirrorSourceTails.commitMarker);
   if (committed.length > 0) {
@@ -178,7 +181,7 @@ function comparePromoted(source: SourceTopic, copy: PromotedTopic): TopicFinding
   const open = source.partitions.filter(({ lastStableOffset, endOffset }) => lastStableOffset < endOffset);
   if (open.length > 0) {
     const message = `has an open transaction at the source (${partitionsText(open)}), whose records consumers will not see here`;
-    add('warning', 'transaction', message, 'make sure that its producer does not commit it');
+    add('unknown', 'transaction', message, 'make sure that its producer does not commit it');
   }
   if (source.partitions.length !== ends.size) {
     const message = `has ${source.partitions.length} partition(s) at the source, and had ${ends.size} when it was promoted`;
@@ -282,9 +285,24 @@ function compareConfigs(source: SourceTopic, copy: Copy, local: LocalTopic, stat
   });
 }
 
+function compareProtection(source: SourceTopic, copy: Copy, local: LocalTopic): TopicFinding[] {
+  if (!isProtected(source.configs) || isProtected(Array.from(local.configs, ([name, value]) => ({ name, value })))) return [];
+  const finding = {
+    code: 'protection',
+    message: `topic ${copy.topic} is protected at the source, but not here`,
+    remedy: `run \`jackdaw topic config set ${copy.topic} ${protectedKey}=true\``,
+  } as const;
+  return [
+    isPromoted(copy)
+      ? { ...finding, severity: 'warning', resolvedBy: 'operator' }
+      : { ...finding, severity: 'difference', resolvedBy: 'mirror' },
+  ];
+}
+
 function differingConfigs({ configs }: SourceTopic, local: LocalTopic): SourceTopic['configs'] {
   return configs.filter(
-    ({ name, value }) => name !== promotedFromKey && normalized(value) !== normalized(local.configs.get(name) ?? ''),
+    ({ name, value }) =>
+      name !== promotedFromKey && name !== protectedKey && normalized(value) !== normalized(local.configs.get(name) ?? ''),
   );
 }
 

@@ -3,6 +3,7 @@
  */
 import { Cluster, type ClientOptions, type ClientPlatform } from '@jackdaw/client';
 import { clientSecurity, type HttpProxy } from '@jackdaw/client/security';
+import { schemasTopic } from '@jackdaw/protocol';
 import type { Selection } from './names.ts';
 
 export interface MirrorDefinition {
@@ -20,6 +21,8 @@ export interface MirrorDefinition {
   readonly promotionIdleMs: number;
   readonly copiesOffsets: boolean;
   readonly copiesAcls: boolean;
+  /** `selected` limits the copied ACLs to those of the selected topics and groups. */
+  readonly aclScope: 'all' | 'selected';
   readonly copiesQuotas: boolean;
 }
 
@@ -34,18 +37,21 @@ export function definitionOf(
       .flatMap((item) => item.trim() || []);
   const isOn = (key: string): boolean => textOf(key).toLowerCase() === 'true';
   const bytesPerSecond = Number(textOf('bytes.per.second'));
+  const prefix = textOf('prefix');
   return {
     name,
     properties: overrides,
-    topics: { included: list('topics'), excluded: list('topics.exclude') },
+    // Records cannot be decoded without their schemas. With a prefix, the registry would not read the copy.
+    topics: { included: list('topics'), excluded: list('topics.exclude'), implied: prefix === '' ? [schemasTopic] : [] },
     groups: { included: list('groups'), excluded: list('groups.exclude') },
-    prefix: textOf('prefix'),
+    prefix,
     isPaused: textOf('mirror.state') === 'paused',
     bytesPerSecond: bytesPerSecond > 0 ? bytesPerSecond : null,
     refreshMs: Number(textOf('refresh.interval.ms')),
     promotionIdleMs: Number(textOf('promotion.idle.ms')),
     copiesOffsets: isOn('consumer.offset.sync.enable'),
     copiesAcls: isOn('acl.sync.enable'),
+    aclScope: textOf('acl.sync.scope').trim() === 'selected' ? 'selected' : 'all',
     copiesQuotas: isOn('quota.sync.enable'),
   };
 }

@@ -2,40 +2,9 @@
  * The inputs and results of a verification, which compares what a mirror selects in its source with what this cluster has.
  */
 import type { MirrorSourceListing, MirrorStatus } from '@jackdaw/client';
+import type { FindingCode } from './finding-codes.ts';
 import type { SourceGroup } from './source-groups.ts';
 import type { AclEntry, QuotaEntry } from './source-inventory.ts';
-
-export type FindingCode =
-  | 'source-unreadable'
-  | 'local-unreadable'
-  | 'hidden'
-  | 'not-selected'
-  | 'nothing-selected'
-  | 'topic-missing'
-  | 'source-topic-missing'
-  | 'source-topic-recreated'
-  | 'partitions'
-  | 'copy-stopped'
-  | 'records-missing'
-  | 'records-deleted'
-  | 'records-differ'
-  | 'keys-differ'
-  | 'source-growing'
-  | 'source-grew'
-  | 'transaction'
-  | 'config'
-  | 'scheduled-records'
-  | 'group-missing'
-  | 'group-behind'
-  | 'group-ahead'
-  | 'group-beyond-end'
-  | 'group-active'
-  | 'group-config'
-  | 'streams-state'
-  | 'only-here'
-  | 'acl-missing'
-  | 'quota-missing'
-  | 'quota-differs';
 
 export interface Finding {
   /** `unknown` means that something could not be checked. A migration is complete only if every finding is a `warning`. */
@@ -87,7 +56,8 @@ export interface LocalInventory {
   /** The mirrored and promoted topics. */
   readonly topics: ReadonlyMap<string, LocalTopic | Unreadable>;
   readonly groups: ReadonlyMap<string, LocalGroup | Unreadable>;
-  readonly acls: readonly AclEntry[] | Unreadable;
+  /** Null if this cluster has no authorizer. */
+  readonly acls: readonly AclEntry[] | Unreadable | null;
   readonly quotas: readonly QuotaEntry[] | Unreadable;
 }
 

@@ -7,9 +7,11 @@
  */
 import { abridged } from '@jackdaw/base';
 import { listGroups, type Cluster, type GroupFilter, type PartitionMetadata } from '@jackdaw/client';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, queueNames } from '@jackdaw/protocol';
+import type { MirrorDefinition } from './definition.ts';
 import { isSelected, type Selection } from './names.ts';
 import { hasWildcard, literalNames } from './source-page.ts';
+import type { TargetCluster } from './target.ts';
 
 export interface SelectedGroup {
   readonly groupId: string;
@@ -32,6 +34,12 @@ export interface GroupListing {
 
 const offsetsTopic = '__consumer_offsets';
 const maxAttempts = 3;
+
+/** Returns the groups whose offsets the mirror copies. A queue's group is among them unless it is excluded. */
+export function groupSelectionOf({ name, groups, prefix }: MirrorDefinition, target: TargetCluster): Selection {
+  const queues = prefix === '' ? target.copiesOf(name).filter((copy) => target.isQueue(copy.name)) : [];
+  return { ...groups, included: [...groups.included, ...queues.map((queue) => queueNames(queue.name).groupId)] };
+}
 
 export async function listSelectedGroups(source: Cluster, selection: Selection, filter: GroupFilter = {}): Promise<GroupListing> {
   for (let attempt = 1; ; attempt++) {

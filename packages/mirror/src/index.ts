@@ -4,19 +4,32 @@
  *
  * The broker's half, which implements both interfaces, is `packages/broker/src/features/mirror`.
  */
-export { enableAuthorizer, unenforcedAcls } from './acl-sync.ts';
+export { enableAuthorizer, unenforcedAcls } from './acl-copier.ts';
+export { addCompanions, readCatalog } from './topic-catalog.ts';
 export { Copier, type CopierOptions } from './copier.ts';
 export { connectTo, definitionOf, sourceOptions, type MirrorDefinition } from './definition.ts';
 export { listSelectedGroups } from './group-listing.ts';
 export type { Connect, CopiedPartition, MirrorHost } from './host.ts';
 export { MetadataCopier, type MetadataCopierOptions, type SyncStatus } from './metadata-copier.ts';
-export { isSelected, type Selection } from './names.ts';
+export { isExcluded, isSelected, type Selection } from './names.ts';
 export type { CopyProgress } from './partition-copy.ts';
-export type { FinishedCopy, GroupKey, LocalOffset, NewMirroredTopic, TargetCluster, TargetTopic, TopicCopy } from './target.ts';
-export { isBlocking, promotionObstacles, promotionRemarks } from './promotion-obstacles.ts';
+export type {
+  FinishedCopy,
+  GroupKey,
+  JobStates,
+  LocalAcl,
+  LocalOffset,
+  NewMirroredTopic,
+  TargetCluster,
+  TargetTopic,
+  TopicCopy,
+} from './target.ts';
+export { checkPromotion, withCompanions } from './promotion-check.ts';
+export { promotionObstacles, promotionRemarks } from './promotion-obstacles.ts';
 export { isClusterSpecific, settingsToCopy, skippedSettings, type LocalConfigs } from './topic-settings.ts';
 export { compareInventories } from './compare-inventories.ts';
-export type { Finding, FindingCode, LocalInventory, SourceInventory } from './findings.ts';
+export { findingCodes, type FindingCode } from './finding-codes.ts';
+export type { Finding, LocalInventory, SourceInventory } from './findings.ts';
 export type { ScanProgress } from './scan-monitor.ts';
 export { topicConfigsError } from './source-denials.ts';
 export { describeSourcePage } from './source-inventory.ts';

@@ -7,7 +7,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { isPromoted, type Copy } from './compare-topics.ts';
 import type { LocalGroup, LocalTopic, Unreadable } from './findings.ts';
 import { hasMembers } from './group-listing.ts';
-import { groupOffsets, groupOverrides, type SourceGroup } from './source-groups.ts';
+import { groupConfigs, groupOffsets, type SourceGroup } from './source-groups.ts';
 
 const topicsAtOnce = 50;
 const groupsAtOnce = 16;
@@ -60,7 +60,7 @@ export async function readLocalGroups(
         if (error instanceof KafkaError && error.code === ErrorCode.GROUP_ID_NOT_FOUND) return [];
         throw error;
       });
-      const configs = sourceConfigs.length === 0 ? [] : await groupOverrides(cluster, groupId);
+      const configs = sourceConfigs.length === 0 ? [] : await groupConfigs(cluster, groupId);
       groups.set(groupId, { hasMembers: active.has(groupId), offsets, configs });
     } catch (error) {
       groups.set(groupId, unreadable(error));

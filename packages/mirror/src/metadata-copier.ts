@@ -5,14 +5,15 @@
  * over at any time.
  */
 import { errorMessageOf, rethrowIfAssertion } from '@jackdaw/base';
-import { listQuotas, listTopicsInPages, sleepUnlessAborted, type Cluster, type MirrorProblem } from '@jackdaw/client';
-import { syncAcls } from './acl-sync.ts';
+import { listTopicsInPages, sleepUnlessAborted, type Cluster, type MirrorProblem } from '@jackdaw/client';
+import { AclCopier, reportMissingAuthorizer } from './acl-copier.ts';
 import type { MirrorDefinition } from './definition.ts';
 import type { Connect, MirrorHost } from './host.ts';
+import { isSelected } from './names.ts';
 import { OffsetCopier } from './offset-copier.ts';
 import { Problems } from './problems.ts';
 import { Promoter } from './promoter.ts';
-import { needingClusterAcl } from './source-denials.ts';
+import { QuotaCopier } from './quota-copier.ts';
 import type { TargetCluster } from './target.ts';
 import { syncTopics, type SyncContext } from './topic-sync.ts';
 
@@ -40,6 +41,8 @@ const firstRetryMs = 1_000;
 export class MetadataCopier {
   readonly #options: MetadataCopierOptions;
   readonly #closing = new AbortController();
+  readonly #acls = new AclCopier();
+  readonly #quotas = new QuotaCopier();
   readonly #offsets: OffsetCopier;
   readonly #promoter: Promoter;
   #connecting: Promise<Cluster> | null = null;
@@ -55,6 +58,7 @@ export class MetadataCopier {
     this.#promoter = new Promoter({
       definition: options.definition,
       target: options.target,
+      acls: this.#acls,
       offsets: this.#offsets,
       clock,
       beginSync: (problems) => this.#beginSync(problems),
@@ -119,7 +123,13 @@ export class MetadataCopier {
       sourceTopics = topics.map(({ name }) => name);
       // List the source's topics, then copy its ACLs, and only then create the local topics, so that a new topic is never
       // readable without its DENY rules.
-      const mayCreate = await syncAcls(context);
+      const { prefix, topics: selection } = context.definition;
+      const selected = topics.filter(({ name, isInternal }) => !isInternal && isSelected(name, selection));
+      reportMissingAuthorizer(context);
+      const mayCreate = await this.#acls.copy(
+        context,
+        selected.map(({ name }) => prefix + name),
+      );
       await syncTopics(context, topics, { mayCreate });
     } catch (error) {
       rethrowIfAssertion(error);
@@ -130,16 +140,14 @@ export class MetadataCopier {
       this.#problems = [...problems.list.filter(({ kind }) => kind === 'source'), ...earlier];
       return;
     }
-    const { source, target, definition } = context;
+    const { target, definition } = context;
     if (definition.copiesOffsets) {
       await problems.attempt('group', '', 'cannot copy the offsets of groups', () =>
         this.#offsets.copy(context, target.copiesOf(definition.name), { isLast: false, sourceTopics }),
       );
     }
     if (definition.copiesQuotas) {
-      await problems.attempt('quota', '', 'cannot copy the quotas', async () =>
-        target.setQuotas(await needingClusterAcl('DESCRIBE_CONFIGS', listQuotas(source))),
-      );
+      await problems.attempt('quota', '', 'cannot copy the quotas', () => this.#quotas.copy(context));
     }
     this.#problems = problems.list;
     this.#lastSyncMs = this.#nowMs();

@@ -6,10 +6,17 @@ import { expectDefined } from '@jackdaw/base';
 export interface Selection {
   readonly included: readonly string[];
   readonly excluded: readonly string[];
+  /** Names that are selected unless they are excluded. Unlike an included name, these need not exist. */
+  readonly implied?: readonly string[];
 }
 
-export function isSelected(name: string, { included, excluded }: Selection): boolean {
-  return included.some((pattern) => matches(pattern, name)) && !excluded.some((pattern) => matches(pattern, name));
+export function isSelected(name: string, selection: Selection): boolean {
+  const { included, implied = [] } = selection;
+  return (implied.includes(name) || included.some((pattern) => matches(pattern, name))) && !isExcluded(name, selection);
+}
+
+export function isExcluded(name: string, { excluded }: Selection): boolean {
+  return excluded.some((pattern) => matches(pattern, name));
 }
 
 /** Matches a wildcard pattern without backtracking, so the time is at most the product of the two lengths. */

@@ -1,7 +1,7 @@
 /**
- * Copies the committed offsets of groups, and the start offsets of share groups. Rounds run sequentially, so that a slow round
- * cannot overwrite newer offsets. A streams group's offsets are stored as those of an empty classic group, which Kafka Streams
- * takes over when it joins.
+ * Copies the configs and committed offsets of groups, and the start offsets of share groups. Rounds run sequentially, so that a
+ * slow round cannot overwrite newer offsets. A streams group's offsets are stored as those of an empty classic group, which Kafka
+ * Streams takes over when it joins.
  */
 import { errorMessageOf, rethrowIfAssertion, type Clock } from '@jackdaw/base';
 import {
@@ -14,7 +14,8 @@ import {
   type MirrorPartitionStatus,
 } from '@jackdaw/client';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
-import { listSelectedGroups } from './group-listing.ts';
+import { syncGroupConfigs } from './group-configs.ts';
+import { groupSelectionOf, listSelectedGroups, type SelectedGroup } from './group-listing.ts';
 import { isSelected } from './names.ts';
 import { mustClearStartOffset, offsetToCommit, type CopiedOffset } from './offset-choice.ts';
 import { expectStableOffsets, groupOffsets } from './source-groups.ts';
@@ -37,6 +38,8 @@ const maxDeletedGroups = 1_000;
 interface Round extends SyncContext {
   /** The local copies of each source topic. */
   readonly copies: ReadonlyMap<string, readonly TopicCopy[]>;
+  /** The source's names of the promoted topics. */
+  readonly promoted: ReadonlySet<string>;
   /** The mirroring progress, keyed by the `partitionKey` of the local partition. */
   readonly progress: ReadonlyMap<string, MirrorPartitionStatus>;
   /** True for the final round during a promotion. No later round can make up for a failure in it. */
@@ -55,6 +58,7 @@ interface CopyOptions {
 interface GroupHistory {
   /** The offsets that were last copied for the group, keyed by the `partitionKey` of the local partition. */
   readonly copied: Map<string, CopiedOffset>;
+  readonly copiedConfigKeys: Set<string>;
   renewedMs: number;
 }
 
@@ -78,7 +82,8 @@ export class OffsetCopier {
     if (copies.length === 0) return;
     const { source, target, definition, problems, signal } = context;
     const onSilent = (id: number): void => problems.add('group', '', `source broker ${id} did not list its groups`);
-    const { groups, types, coverage } = await listSelectedGroups(source, definition.groups, isLast ? {} : { onSilent });
+    const selection = groupSelectionOf(definition, target);
+    const { groups, types, coverage } = await listSelectedGroups(source, selection, isLast ? {} : { onSilent });
     if (coverage.kind === 'incomplete') {
       if (isLast) throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coverage.reason);
       problems.add('group', '', coverage.reason);
@@ -88,14 +93,16 @@ export class OffsetCopier {
     const round: Round = {
       ...context,
       copies: Map.groupBy(groups.length === 0 ? [] : await withoutRecreated(source, copies), ({ sourceTopic }) => sourceTopic),
+      promoted: new Set(target.promotedTopicsOf(definition.name).map(({ sourceTopic }) => sourceTopic)),
       progress: new Map(partitions.map((one) => [partitionKey(one.topic, one.partition), one])),
       isLast,
     };
     let failures = 0;
-    for (const { groupId, type } of groups) {
+    for (const group of groups) {
       if (signal.aborted) return;
+      const { groupId, type } = group;
       try {
-        await this.#copyGroup(round, { groupId, isShare: type === 'share' });
+        await this.#copyGroup(round, group);
       } catch (error) {
         rethrowIfAssertion(error);
         // A group that is selected by name need not exist.
@@ -126,16 +133,25 @@ export class OffsetCopier {
     for (const groupId of deleted.slice(0, -maxDeletedGroups)) this.#groups.delete(groupId);
   }
 
-  async #copyGroup(round: Round, group: GroupKey): Promise<void> {
+  async #copyGroup(round: Round, selected: SelectedGroup): Promise<void> {
     const { source, target, progress, isLast, signal } = round;
+    const group = { groupId: selected.groupId, isShare: selected.type === 'share' };
     if (isLast && !group.isShare) await expectStableOffsets(source, group.groupId, round.copies);
-    const offsets = (await sourceOffsets(source, group)).flatMap((offset) =>
+    const allOffsets = await sourceOffsets(source, group);
+    const offsets = allOffsets.flatMap((offset) =>
       (round.copies.get(offset.topic) ?? []).map(({ name }) => ({ ...offset, topic: name })),
     );
     if (offsets.length === 0) return;
     const nowMs = this.#clock.monotonicMs();
-    const history = this.#groups.get(group.groupId) ?? { copied: new Map<string, CopiedOffset>(), renewedMs: -Infinity };
+    const history = this.#groups.get(group.groupId) ?? {
+      copied: new Map<string, CopiedOffset>(),
+      copiedConfigKeys: new Set<string>(),
+      renewedMs: -Infinity,
+    };
     this.#groups.set(group.groupId, history);
+    // A group that reads a promoted topic is configured in this cluster. A queue's configs are copied with its topic.
+    const hasMoved = allOffsets.some(({ topic }) => round.promoted.has(topic));
+    if (!hasMoved && !target.isQueue(group.groupId)) await syncGroupConfigs(round, selected, history.copiedConfigKeys);
     const local = await target.groupOffsets(group, offsets);
     const localOffsets = new Map(local.map((one) => [partitionKey(one.topic, one.partition), one]));
     // Recommit unchanged offsets periodically so that they do not expire. Skip share groups: their offsets do not expire, and

@@ -3,9 +3,25 @@
  */
 import { errorMessageOf, rethrowIfAssertion } from '@jackdaw/base';
 import type { MirrorProblem } from '@jackdaw/client';
+import type { FindingCode } from './finding-codes.ts';
 import type { StreamsProblem } from './streams-problems.ts';
 
-export type ProblemKind = 'source' | 'topic' | 'config' | 'group' | 'acl' | 'quota' | 'promotion' | StreamsProblem['kind'];
+/** These kinds are also the codes of findings, by which an operator can accept such a problem for a promotion. */
+type ObstacleKind = Extract<
+  FindingCode,
+  'acl-revoked' | 'companions' | 'group-active' | 'group-config' | 'job-states' | 'transaction'
+>;
+
+export type ProblemKind =
+  | 'source'
+  | 'topic'
+  | 'config'
+  | 'group'
+  | 'acl'
+  | 'quota'
+  | 'promotion'
+  | ObstacleKind
+  | StreamsProblem['kind'];
 
 const maxProblems = 1_000;
 /** The length limit for a problem's message, which may quote a source error of any length. */

@@ -2,23 +2,29 @@
  * Drives promotions to their end. It runs on the mirror's coordinator and keeps no state of its own, so another broker can take
  * over at any step.
  *
- * 1. Draining topics that were promoted together wait until all have caught up with an idle source. After a sync of their configs
- *    and group offsets without any problem, they move to `finishing`.
+ * 1. Draining topics that were promoted together wait until all have caught up with a source that is idle, and has no open
+ *    transactions or running consumers. After a sync of their ACLs, configs, group offsets and job states, they move to
+ *    `finishing`, unless there is a problem that the operator has not accepted.
  * 2. The partition leaders write their end markers.
- * 3. The group offsets are copied once more, and the topics become writable. A forced promotion skips the offsets, because it
- *    must not depend on the source.
+ * 3. The group offsets and job states are copied once more, and the topics become writable. A forced promotion skips that,
+ *    because it must not depend on the source.
  */
-import { errorMessageOf, rethrowIfAssertion, type Clock } from '@jackdaw/base';
+import { errorMessageOf, pushAll, rethrowIfAssertion, type Clock } from '@jackdaw/base';
 import { promotionObstacle, type MirrorProblem, type MirrorTopicStatus } from '@jackdaw/client';
+import type { AclCopier } from './acl-copier.ts';
 import type { MirrorDefinition } from './definition.ts';
+import { isFindingCode, type FindingCode } from './finding-codes.ts';
+import { copyJobStates } from './job-states.ts';
 import type { OffsetCopier } from './offset-copier.ts';
 import { Problems } from './problems.ts';
+import { reportOpenTransactions, reportRunningConsumers } from './source-activity.ts';
 import type { FinishedCopy, TargetCluster, TopicCopy } from './target.ts';
 import { syncCopies, type SyncContext } from './topic-sync.ts';
 
 export interface PromoterOptions {
   readonly definition: () => MirrorDefinition;
   readonly target: TargetCluster;
+  readonly acls: AclCopier;
   readonly offsets: OffsetCopier;
   readonly clock: Clock;
   /** Connects to the source cluster. */
@@ -29,6 +35,12 @@ export interface PromoterOptions {
 type Progress = ReadonlyMap<string, MirrorTopicStatus>;
 
 const retryBackoffMs = 1_000;
+
+/** The codes under which a verification lists these kinds of problem. Any other kind is its own code. */
+const codesByKind: ReadonlyMap<string, readonly FindingCode[]> = new Map([
+  ['acl', ['acl-missing', 'source-unreadable']],
+  ['group', ['group-missing', 'group-behind', 'source-unreadable']],
+]);
 
 export class Promoter {
   readonly #options: PromoterOptions;
@@ -72,22 +84,22 @@ export class Promoter {
     const drained = [...draining.values()].filter((promotion) => this.#isDrained(promotion, progress));
     if (finished.length === 0 && drained.length === 0) return;
     this.#isSyncing = true;
-    const problems = new Problems(this.#options.log);
+    const obstacles: MirrorProblem[] = [];
     try {
-      const context = await this.#options.beginSync(problems);
-      if (finished.length > 0) {
-        await this.#copyOffsets(context, finished);
-        await this.#complete(finished);
+      for (const promotion of Map.groupBy(finished, ({ promotionId }) => promotionId).values()) {
+        pushAll(obstacles, await this.#makeWritable(promotion));
       }
-      for (const promotion of drained) await this.#finish(context, promotion);
+      for (const promotion of drained) pushAll(obstacles, await this.#finish(promotion));
     } catch (error) {
       rethrowIfAssertion(error);
+      const problems = new Problems(this.#options.log);
       problems.add('promotion', '', errorMessageOf(error));
+      pushAll(obstacles, problems.list);
     }
-    this.#syncProblems = problems.list.map(({ resource, message }) => ({
+    this.#syncProblems = obstacles.map(({ kind, resource, message }) => ({
       kind: 'promotion',
       resource,
-      message: `the promotion is waiting: ${message}`,
+      message: `the promotion is waiting: ${message}${isFindingCode(kind) ? ` (${kind})` : ''}`,
     }));
     if (this.#syncProblems.length > 0) this.#retryAtMs = this.#options.clock.monotonicMs() + retryBackoffMs;
     this.#isSyncing = false;
@@ -104,21 +116,37 @@ export class Promoter {
     );
   }
 
-  async #finish(context: SyncContext, copies: readonly TopicCopy[]): Promise<void> {
+  /** Moves drained topics to `finishing`. Returns the problems that prevent it. */
+  async #finish(copies: readonly TopicCopy[]): Promise<MirrorProblem[]> {
+    const context = await this.#options.beginSync(new Problems(this.#options.log));
     const { target, definition, problems, signal } = context;
-    const problemsBefore = problems.list.length;
+    await this.#options.acls.copy(context);
     await syncCopies(context, copies);
-    await this.#copyOffsets(context, copies);
+    await reportOpenTransactions(context, copies);
+    if (definition.copiesOffsets) await reportRunningConsumers(context, copies);
+    await this.#copyProgress(context, copies);
     // Check again that the topics are caught up. The sync may have added partitions, and the source may have received writes
     // meanwhile.
     const isStillDrained = this.#isDrained(copies, await target.progressOf(copies));
-    if (isStillDrained && problems.list.length === problemsBefore && !signal.aborted) {
-      await target.finishCopies(definition.name, copies);
-    }
+    const obstacles = unaccepted(problems.list, copies);
+    if (isStillDrained && obstacles.length === 0 && !signal.aborted) await target.finishCopies(definition.name, copies);
+    return obstacles;
   }
 
-  async #copyOffsets(context: SyncContext, copies: readonly TopicCopy[]): Promise<void> {
-    if (context.definition.copiesOffsets) await this.#options.offsets.copy(context, copies, { isLast: true });
+  /** Completes the promotion of finished topics, unless finished jobs would run again. Returns the problems that prevent it. */
+  async #makeWritable(copies: readonly FinishedCopy[]): Promise<MirrorProblem[]> {
+    const context = await this.#options.beginSync(new Problems(this.#options.log));
+    await this.#copyProgress(context, copies);
+    const obstacles = unaccepted(context.problems.list, copies).filter(({ kind }) => kind === 'job-states');
+    if (obstacles.length === 0) await this.#complete(copies);
+    return obstacles;
+  }
+
+  async #copyProgress(context: SyncContext, copies: readonly TopicCopy[]): Promise<void> {
+    if (context.definition.copiesOffsets) {
+      await this.#options.offsets.copy(context, copies, { isLast: true });
+      await copyJobStates(context, copies);
+    }
     // Fail if this broker has stopped coordinating the mirror, because an interrupted round has not copied every group's offsets.
     context.signal.throwIfAborted();
   }
@@ -133,6 +161,11 @@ export class Promoter {
     }
     await target.completeCopies(mirror, copies);
   }
+}
+
+function unaccepted(problems: readonly MirrorProblem[], copies: readonly TopicCopy[]): MirrorProblem[] {
+  const isAccepted = (code: string): boolean => copies.every(({ accepted }) => accepted.includes(code));
+  return problems.filter(({ kind }) => !(codesByKind.get(kind) ?? [kind]).some(isAccepted));
 }
 
 /** Returns the copies in this state whose partitions have all replicated their end markers. */

@@ -3,21 +3,19 @@
  */
 import type { Finding } from './findings.ts';
 
-/** Returns the differences that a promotion would not resolve, and would therefore make permanent. */
+/** Returns the findings that a promotion would make permanent, and the checks that could not be completed. */
 export function promotionObstacles(findings: readonly Finding[]): Finding[] {
-  // Findings about already promoted topics do not block this promotion, because delaying it cannot repair them.
-  return findings.filter((finding) => isBlocking(finding) && finding.resolvedBy !== 'promotion' && finding.isPromoted !== true);
+  return findings.filter(isObstacle);
 }
 
-/** Returns the findings that the operator should see although the promotion goes ahead. */
+/** Returns the other findings that the operator should see. */
 export function promotionRemarks(findings: readonly Finding[]): Finding[] {
-  return findings.filter(({ severity, resolvedBy }) => severity === 'warning' || resolvedBy !== 'promotion');
+  return findings.filter((one) => !isObstacle(one) && (one.severity === 'warning' || one.resolvedBy !== 'promotion'));
 }
 
-/**
- * Two kinds of unknowns do not stop a promotion, because they result from ACLs that are enough for mirroring: items that the
- * source may hide, and local groups that the operator may not describe. The broker copies the groups' offsets in any case.
- */
-export function isBlocking({ severity, code }: Finding): boolean {
-  return severity !== 'warning' && code !== 'hidden' && code !== 'local-unreadable';
+function isObstacle({ severity, code, resolvedBy, isPromoted }: Finding): boolean {
+  // Findings about already promoted topics do not block this promotion, because delaying it cannot repair them.
+  if (isPromoted === true || resolvedBy === 'promotion') return false;
+  // Running consumers and open transactions are only warnings in a verification, because they are normal until the switch.
+  return severity !== 'warning' || code === 'group-active' || code === 'transaction';
 }

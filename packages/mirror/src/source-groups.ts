@@ -2,16 +2,10 @@
  * Lists the source's groups that a mirror selects, with their offsets in the mirrored and promoted topics.
  */
 import { abridged, expectDefined } from '@jackdaw/base';
-import {
-  describeConfigs,
-  fetchOffsets,
-  fetchShareOffsets,
-  KafkaError,
-  partitionsWithPendingOffsets,
-  type Cluster,
-} from '@jackdaw/client';
+import { fetchOffsets, fetchShareOffsets, KafkaError, partitionsWithPendingOffsets, type Cluster } from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse } from '@jackdaw/protocol';
-import { listSelectedGroups } from './group-listing.ts';
+import { groupOverrides } from './group-configs.ts';
+import { groupSelectionOf, listSelectedGroups } from './group-listing.ts';
 import { noApplication, SourceApplications } from './source-applications.ts';
 import { fillPage, hasWildcard, itemError, storedTopics, type InventoryContext, type InventoryPage } from './source-page.ts';
 
@@ -20,8 +14,8 @@ export type SourceGroup = DescribeMirrorSourceResponse['groups'][number];
 const groupsPerChunk = 16;
 
 export async function describeSourceGroups(context: InventoryContext): Promise<InventoryPage> {
-  const { source, definition, requested } = context;
-  const selection = definition.copiesOffsets ? definition.groups : { included: [], excluded: [] };
+  const { source, target, definition, requested } = context;
+  const selection = definition.copiesOffsets ? groupSelectionOf(definition, target) : { included: [], excluded: [] };
   const { groups, types, unselectedCount, coverage } = await listSelectedGroups(source, selection);
   if (coverage.kind === 'incomplete') throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coverage.reason);
   const selected = new Map(groups.map((group) => [group.groupId, group]));
@@ -39,8 +33,8 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
       const application = await applications.describe(group, all);
       if (offsets.length === 0 && application === null) return [];
       if (type !== 'share') await expectStableOffsets(source, groupId, copies);
-      // A source that does not report group types has no group configs either.
-      const configs = type === '' ? [] : await groupOverrides(source, groupId);
+      // A source that does not report group types has no group configs either. The mirror's status reports unreadable ones.
+      const configs = type === '' ? [] : await groupConfigs(source, groupId).catch(() => []);
       return [{ ...group, ...(application ?? noApplication), errorCode: ErrorCode.NONE, errorMessage: null, configs, offsets }];
     } catch (error) {
       const failure = itemError(error);
@@ -83,10 +77,6 @@ export async function groupOffsets(cluster: Cluster, groupId: string, type: stri
   return offsets.map(({ topic, partition, startOffset }) => ({ topic, partition, offset: startOffset ?? -1 }));
 }
 
-/** Returns no configs if they cannot be described. A difference in them is only a warning. */
-export async function groupOverrides(cluster: Cluster, groupId: string): Promise<SourceGroup['configs']> {
-  const [described] = await describeConfigs(cluster, [{ type: 'group', name: groupId }]);
-  return (described?.entries ?? []).flatMap(({ name, value, source }) =>
-    source === 'group' && value !== null ? [{ name, value }] : [],
-  );
+export async function groupConfigs(cluster: Cluster, groupId: string): Promise<SourceGroup['configs']> {
+  return Array.from(await groupOverrides(cluster, groupId), ([name, value]) => ({ name, value }));
 }

@@ -1,9 +1,10 @@
 /**
  * Handles DescribeMirrorSource: returns one page of the topics, groups, ACLs or quotas that a mirror selects at its source.
  */
-import { KafkaError, listQuotas, type Cluster } from '@jackdaw/client';
+import { KafkaError, listAcls, listQuotas, type Acl, type Cluster } from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse, type MirrorSourceSection } from '@jackdaw/protocol';
-import { aclsToCopy } from './acl-names.ts';
+import { aclFactsOf } from './acl-copier.ts';
+import { aclKey, planAcls } from './acl-plan.ts';
 import { needingClusterAcl } from './source-denials.ts';
 import { describeSourceGroups } from './source-groups.ts';
 import type { InventoryContext, InventoryPage } from './source-page.ts';
@@ -16,7 +17,7 @@ const maxEntriesPerPage = 5_000;
 
 /** Rejects if the source cannot list the section. */
 export async function describeSourcePage(context: InventoryContext, section: MirrorSourceSection): Promise<InventoryPage> {
-  const { source, definition, cursor } = context;
+  const { source, target, definition, cursor } = context;
   switch (section) {
     case 'topics':
       return describeSourceTopics(context);
@@ -24,9 +25,10 @@ export async function describeSourcePage(context: InventoryContext, section: Mir
       return describeSourceGroups(context);
     case 'acls': {
       if (!definition.copiesAcls) return countOnly(aclEntries(source));
-      const acls = await needingClusterAcl('DESCRIBE', aclEntries(source, definition.prefix));
-      const { items, nextCursor } = pageAfter(acls, aclKey, cursor);
-      return { acls: items, nextCursor };
+      const acls = await needingClusterAcl('DESCRIBE', aclEntries(source));
+      const { required, optional, released, unselectedCount } = planAcls(acls, aclFactsOf(target, definition));
+      const { items, nextCursor } = pageAfter([...required, ...optional, ...released], aclKey, cursor);
+      return { acls: items, unselectedCount, nextCursor };
     }
     case 'quotas': {
       if (!definition.copiesQuotas) return countOnly(quotaEntries(source));
@@ -37,24 +39,19 @@ export async function describeSourcePage(context: InventoryContext, section: Mir
   }
 }
 
-/** Like `aclEntries`, but rejects if there is no authorizer, which would enforce none of the copied ACLs. */
-export async function enforcedAclEntries(cluster: Cluster): Promise<AclEntry[]> {
+/** Like `aclEntries`, but returns null if there is no authorizer, which would enforce none of the copied ACLs. */
+export async function enforcedAclEntries(cluster: Cluster): Promise<Acl[] | null> {
   try {
-    return await aclsToCopy(cluster, '');
+    return await listAcls(cluster);
   } catch (error) {
-    if (!(error instanceof KafkaError && error.code === ErrorCode.SECURITY_DISABLED)) throw error;
-    throw new Error('it has no authorizer, so they are not enforced; set authorizer.class.name', { cause: error });
+    if (error instanceof KafkaError && error.code === ErrorCode.SECURITY_DISABLED) return null;
+    throw error;
   }
 }
 
 /** A cluster without an authorizer has no ACLs. */
-export async function aclEntries(cluster: Cluster, prefix = ''): Promise<AclEntry[]> {
-  try {
-    return await aclsToCopy(cluster, prefix);
-  } catch (error) {
-    if (error instanceof KafkaError && error.code === ErrorCode.SECURITY_DISABLED) return [];
-    throw error;
-  }
+export async function aclEntries(cluster: Cluster): Promise<Acl[]> {
+  return (await enforcedAclEntries(cluster)) ?? [];
 }
 
 export async function quotaEntries(cluster: Cluster): Promise<QuotaEntry[]> {
@@ -63,10 +60,6 @@ export async function quotaEntries(cluster: Cluster): Promise<QuotaEntry[]> {
     parts.sort((a, b) => (a.type < b.type ? 1 : -1));
     return Object.entries(values).map(([key, value]) => ({ entity: parts, key, value }));
   });
-}
-
-export function aclKey({ resourceType, resourceName, patternType, principal, host, operation, permission }: AclEntry): string {
-  return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permission]);
 }
 
 export function quotaKey({ entity, key }: QuotaEntry): string {

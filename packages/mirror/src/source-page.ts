@@ -2,11 +2,11 @@
  * What the sections of a source's inventory have in common: their context, their paging, and the search for hidden items.
  */
 import { errorMessageOf } from '@jackdaw/base';
-import { apis, KafkaError, type Cluster } from '@jackdaw/client';
+import { apis, KafkaError, UnsupportedError, type Cluster } from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse } from '@jackdaw/protocol';
 import type { MirrorDefinition } from './definition.ts';
 import type { Selection } from './names.ts';
-import type { LocalConfigs } from './topic-settings.ts';
+import type { TargetCluster } from './target.ts';
 
 /** A mirrored or promoted topic. */
 export interface RecordedCopy {
@@ -21,7 +21,7 @@ export interface InventoryContext {
   readonly source: Cluster;
   readonly definition: MirrorDefinition;
   readonly copies: readonly RecordedCopy[];
-  readonly configs: LocalConfigs;
+  readonly target: TargetCluster;
   readonly hasLocalTopic: (name: string) => boolean;
   /** The local names that the client has asked for, or null for all. */
   readonly requested: ReadonlySet<string> | null;
@@ -62,14 +62,17 @@ export async function fillPage<Item>(
 
 /**
  * Returns the topics in the source's log directories, whatever the user's ACLs on them. Returns null if the user lacks DESCRIBE
- * on the cluster, or if a broker does not respond. With `topics` empty, it only checks for that permission.
+ * on the cluster, or if a broker does not respond. With `topics` empty, it only checks for that permission. A source that does
+ * not support the request has no topics to add.
  */
 export async function storedTopics(source: Cluster, topics: [] | null): Promise<Set<string> | null> {
-  const responses = await Promise.all(
-    [...source.brokers.keys()].map((id) => source.callNode(id, apis.describeLogDirs, { topics }).catch(() => null)),
+  const responses = await Promise.allSettled(
+    [...source.brokers.keys()].map((id) => source.callNode(id, apis.describeLogDirs, { topics })),
   );
   const names = new Set<string>();
-  for (const response of responses) {
+  for (const result of responses) {
+    if (result.status === 'rejected' && result.reason instanceof UnsupportedError) continue;
+    const response = result.status === 'fulfilled' ? result.value : null;
     // Before version 3, an unauthorized user gets an empty list instead of an error.
     if (response === null || response.errorCode !== ErrorCode.NONE || response.results.length === 0) return null;
     for (const directory of response.results) for (const { name } of directory.topics) names.add(name);

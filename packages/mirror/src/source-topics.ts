@@ -69,7 +69,12 @@ async function listNames({ source, definition }: InventoryContext): Promise<{ na
   const hidden = [...(stored ?? [])].filter((name) => !visible.has(name) && !name.startsWith('__'));
   const named = literalNames(definition.topics).filter((name) => !visible.has(name) && isSelected(name, definition.topics));
   const names = [...listed.filter(({ isInternal }) => !isInternal).map(({ name }) => name), ...hidden, ...named];
-  return { names, isExhaustive: stored !== null };
+  // With a wildcard, a hidden topic is either among `hidden`, or reported as one that cannot be ruled out.
+  const implied = hasWildcard(definition.topics) ? [] : (definition.topics.implied ?? []);
+  return {
+    names: [...new Set([...names, ...implied.filter((name) => isSelected(name, definition.topics))])],
+    isExhaustive: stored !== null,
+  };
 }
 
 function requestedNames({ definition: { prefix } }: InventoryContext, requested: ReadonlySet<string>) {
@@ -82,7 +87,7 @@ async function describeChunk(context: InventoryContext, names: readonly string[]
   const named = new Set(literalNames(definition.topics));
   // Omit a missing topic if only a wildcard selects it. It may have been deleted since it was listed, or its name may come from a
   // leftover log directory.
-  const topics = (await source.fetchMetadata(names)).topics.filter(
+  const topics = (await withoutAbsentImplied(context, (await source.fetchMetadata(names)).topics)).filter(
     ({ name, errorCode }) =>
       errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || copies.has(name) || named.has(name) || requested !== null,
   );
@@ -114,7 +119,21 @@ async function describeChunk(context: InventoryContext, names: readonly string[]
   return described;
 }
 
-function effectiveConfigs({ configs }: InventoryContext, described: DescribedConfigs | undefined): SourceTopic['configs'] {
+/** Metadata denies access to a topic whether or not it exists, so the log directories decide for a topic that is only implied. */
+async function withoutAbsentImplied(
+  { source, definition }: InventoryContext,
+  topics: readonly TopicMetadata[],
+): Promise<readonly TopicMetadata[]> {
+  const isInDoubt = ({ name, errorCode }: TopicMetadata): boolean =>
+    errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED && definition.topics.implied?.includes(name) === true;
+  const stored = topics.some(isInDoubt) ? await storedTopics(source, null) : null;
+  return stored === null ? topics : topics.filter((topic) => !isInDoubt(topic) || stored.has(topic.name));
+}
+
+function effectiveConfigs(
+  { target: { configs } }: InventoryContext,
+  described: DescribedConfigs | undefined,
+): SourceTopic['configs'] {
   return (described?.entries ?? []).flatMap(({ name, value, source }) =>
     value === null ? [] : [{ name, value, isOverride: source === 'topic', isAccepted: configs.accepts(name, value) }],
   );

@@ -2,7 +2,7 @@
  * The local cluster as seen by `MetadataCopier`. All changes are idempotent, because two brokers may briefly run the same
  * mirror.
  */
-import type { Acl, EntityQuotas, MirrorTopicStatus, TopicPartition } from '@jackdaw/client';
+import type { Acl, EntityQuotas, MirrorTopicStatus, OffsetRange, TopicPartition } from '@jackdaw/client';
 import type { MirrorTopicState } from '@jackdaw/protocol';
 import type { LocalConfigs } from './topic-settings.ts';
 
@@ -16,6 +16,8 @@ export interface TopicCopy {
   readonly state: MirrorTopicState;
   /** Shared by the topics that are promoted together. */
   readonly promotionId: number;
+  /** The codes of the obstacles that the operator has accepted for the promotion in progress. */
+  readonly accepted: readonly string[];
 }
 
 export interface TargetTopic {
@@ -48,15 +50,41 @@ export interface LocalOffset extends TopicPartition {
   readonly metadata: string;
 }
 
+/** The jobs of a queue's partition, from its start offset on, that are not simply waiting. The ranges are ascending. */
+export interface JobStates extends TopicPartition {
+  readonly finished: readonly OffsetRange[];
+  readonly backoffs: readonly JobBackoff[];
+}
+
+export interface JobBackoff extends OffsetRange {
+  readonly attempts: number;
+  /** The wall-clock time at which the jobs may run again. */
+  readonly dueMs: number;
+  readonly error: string | null;
+}
+
+export interface LocalAcl {
+  readonly acl: Acl;
+  /** Whether this mirror created the ACL. It deletes no others. */
+  readonly isCopied: boolean;
+}
+
 /** Operations on the local cluster. A failed change rejects with a descriptive error. */
 export interface TargetCluster {
   readonly configs: LocalConfigs;
   /** Without an authorizer, ACLs are stored but not enforced. */
   readonly hasAuthorizer: boolean;
+  /** Whether a copy can be marked, so that its promotion protects it. False until an upgrade from 0.8.0 is finished. */
+  readonly canDeferProtection: boolean;
+  /** Returns the names of all topics except the internal ones. */
+  topicNames(): string[];
+  /** Whether the topic is a queue's job topic. */
+  isQueue(topic: string): boolean;
   /** Returns null if the topic does not exist. */
   topic(name: string): TargetTopic | null;
   /** Returns the mirror's topics that are still read-only. */
   copiesOf(mirror: string): TopicCopy[];
+  promotedTopicsOf(mirror: string): TopicCopy[];
   /** Returns the error message for each topic that could not be created. */
   createTopics(topics: readonly NewMirroredTopic[]): Promise<ReadonlyMap<string, string>>;
   addPartitions(topic: string, count: number): Promise<void>;
@@ -78,6 +106,10 @@ export interface TargetCluster {
   groupOffsets(group: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[]>;
   /** Sets a group's offsets. Returns false without a change if the group has local members. */
   commitOffsets(group: GroupKey, offsets: readonly LocalOffset[]): Promise<boolean>;
+  /** Adds to the share state of a queue's partition, which must have a start offset. */
+  storeJobStates(groupId: string, states: JobStates): Promise<void>;
+  acls(): LocalAcl[];
   addAcls(acls: readonly Acl[]): Promise<void>;
+  removeAcls(acls: readonly Acl[]): Promise<void>;
   setQuotas(quotas: readonly EntityQuotas[]): Promise<void>;
 }

@@ -1,9 +1,12 @@
 /**
  * Selects the topic configs to copy from the source. Configs for the minimum ISR, leader election, replication throttles, tiered
- * storage, protection and mirroring are not copied, because they depend on the cluster. Neither are those that this cluster does
- * not accept.
+ * storage and mirroring are not copied, because they depend on the cluster. Neither are those that this cluster does not accept.
+ * Protection is not copied with the others, because it applies only from the promotion on.
  */
 import type { ConfigEntry } from '@jackdaw/client';
+import { sourceProtectedKey } from '@jackdaw/protocol';
+
+export const protectedKey = 'jackdaw.protected';
 
 const clusterSpecific =
   /^(mirror|remote|local|leader|follower)\.|^(min\.insync\.replicas|unclean\.leader\.election\.enable|jackdaw\.protected)$/;
@@ -44,7 +47,15 @@ export function skippedSettings(entries: readonly ConfigEntry[], local: LocalCon
   return entries
     .filter((entry) => (isClusterSpecific(entry.name) ? entry.source === 'topic' : needsOverride(entry, local)))
     .filter(({ name, value }) => value === null || !isCopied(name, value, local))
-    .map(({ name }) => name);
+    .map(({ name }) => name)
+    .filter((name) => name !== protectedKey);
+}
+
+/** Whether a topic with these effective configs is protected, or will be once it is promoted. */
+export function isProtected(entries: readonly Pick<ConfigEntry, 'name' | 'value'>[]): boolean {
+  return entries.some(
+    ({ name, value }) => (name === protectedKey || name === sourceProtectedKey) && value?.trim().toLowerCase() === 'true',
+  );
 }
 
 function isCopied(name: string, value: string, local: LocalConfigs): boolean {
@@ -72,6 +83,8 @@ export function settingChanges(
 ): Map<string, string | null> {
   const changes = new Map<string, string | null>();
   for (const [name, value] of desired) if (before.get(name) !== value) changes.set(name, value);
-  for (const name of before.keys()) if (!desired.has(name) && !isClusterSpecific(name)) changes.set(name, null);
+  for (const name of before.keys()) {
+    if (!desired.has(name) && (!isClusterSpecific(name) || name === sourceProtectedKey)) changes.set(name, null);
+  }
   return changes;
 }

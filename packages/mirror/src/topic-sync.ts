@@ -2,15 +2,15 @@
  * Creates a local topic for each selected source topic, and keeps its partition count and configs in step with the source. Every
  * selected topic that has no copy is reported as a problem.
  */
-import { describeConfigs, type Cluster, type DescribedConfigs, type TopicMetadata } from '@jackdaw/client';
-import { ErrorCode, errorName, queueKindOf, queueRoleKey, zeroUuid } from '@jackdaw/protocol';
+import { describeConfigs, topicsNamedBy, type Cluster, type DescribedConfigs, type TopicMetadata } from '@jackdaw/client';
+import { ErrorCode, errorName, queueKindOf, queueRoleKey, sourceProtectedKey, zeroUuid } from '@jackdaw/protocol';
 import type { MirrorDefinition } from './definition.ts';
+import { syncQueueGroup } from './group-configs.ts';
 import { isSelected } from './names.ts';
 import type { Problems } from './problems.ts';
-import { syncQueueGroup } from './queue-groups.ts';
 import { topicConfigsError } from './source-denials.ts';
 import type { NewMirroredTopic, TargetCluster, TopicCopy } from './target.ts';
-import { isClusterSpecific, settingChanges, settingsToCopy, skippedSettings } from './topic-settings.ts';
+import { isClusterSpecific, isProtected, settingChanges, settingsToCopy, skippedSettings } from './topic-settings.ts';
 
 /**
  * The maximum number of topics per DescribeConfigs request. Each has about 40 configs, and a larger response would block the
@@ -40,11 +40,14 @@ export async function syncTopics(
   const copies = Map.groupBy(target.copiesOf(definition.name), ({ sourceTopic }) => sourceTopic);
   const topics = all.filter(({ name, isInternal }) => copies.has(name) || (!isInternal && isSelected(name, definition.topics)));
   const unsupported = new Set<string>();
+  const catalog = new Map(all.map(({ name }): [string, ReadonlyMap<string, string>] => [name, new Map()]));
   for (let start = 0; start < topics.length && !context.signal.aborted; start += maxTopicsAtOnce) {
     const described = await describeSettings(context, topics.slice(start, start + maxTopicsAtOnce));
     for (const one of described) {
       for (const key of one.skipped) unsupported.add(key);
       for (const copy of copies.get(one.topic.name) ?? []) await updateCopy(context, copy, one);
+      catalog.set(one.topic.name, one.settings);
+      reportUnselected(context, one.topic.name, topicsNamedBy(one.topic.name, catalog));
     }
     await createCopies(context, described, mayCreate);
   }
@@ -71,6 +74,14 @@ async function reportUnlisted({ source, definition, problems }: SyncContext, lis
   for await (const topics of metadataPages(source, names)) {
     for (const topic of topics) if (topic.errorCode !== ErrorCode.NONE) problems.add('topic', topic.name, metadataProblem(topic));
   }
+}
+
+/** Reports the companions of a topic that the mirror leaves behind, such as the schedule topic of a queue. */
+function reportUnselected({ target, definition, problems }: SyncContext, topic: string, companions: readonly string[]): void {
+  const copyOf = (name: string): TopicCopy | null => target.topic(definition.prefix + name)?.copy ?? null;
+  const missing = companions.filter((name) => !isSelected(name, definition.topics) && copyOf(name) === null);
+  if (missing.length === 0 || copyOf(topic)?.state === 'promoted') return;
+  problems.add('companions', topic, `topic ${topic} belongs with ${missing.join(', ')}, which the mirror does not select`);
 }
 
 /** Fetches the metadata of these topics, one page per request. */
@@ -115,6 +126,7 @@ async function describeSettings(
       return [];
     }
     const settings = settingsToCopy(configs.entries, target.configs);
+    if (target.canDeferProtection && isProtected(configs.entries)) settings.set(sourceProtectedKey, 'true');
     const role = configs.entries.find(({ name }) => name === queueRoleKey)?.value;
     const isQueue = queueKindOf(topic.name, { role }) === 'queue';
     const skipped = skippedSettings(configs.entries, target.configs).filter((key) => !isClusterSpecific(key));

@@ -1,15 +1,17 @@
 /**
  * Warns about what a mirror may have copied or promoted earlier, but can no longer account for. It does not copy the deletion of
- * a group's offsets, an ACL or a quota, and it forgets a promoted topic that is deleted here. Each can also be intended.
+ * a group's offsets or of a quota, it deletes only the ACLs that it has created, and it forgets a promoted topic that is deleted
+ * here. Each can also be intended.
  */
 import { abridged } from '@jackdaw/base';
-import { aclText, describeConfigs, listGroups, partitionKey, quotaEntityText, type Acl, type Cluster } from '@jackdaw/client';
+import { aclText, describeConfigs, listGroups, partitionKey, quotaEntityText, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
+import { aclKey, covers } from './acl-plan.ts';
 import { definitionOf, type MirrorDefinition } from './definition.ts';
 import { type Finding, type LocalInventory, type SourceInventory } from './findings.ts';
 import { isSelected } from './names.ts';
 import { groupOffsets } from './source-groups.ts';
-import { aclEntries, aclKey, quotaEntries, quotaKey } from './source-inventory.ts';
+import { aclEntries, quotaEntries, quotaKey } from './source-inventory.ts';
 
 const warning = { severity: 'warning', code: 'only-here', resolvedBy: 'operator' } as const;
 
@@ -23,7 +25,7 @@ export async function findLeftovers(cluster: Cluster, source: SourceInventory, l
   return [
     ...(isWholeMirror ? excludedTopics(definition, local) : []),
     ...(await localOffsets(cluster, definition, source, local)),
-    ...(await localAcls(cluster, definition, source)),
+    ...(await localAcls(cluster, definition, source, local)),
     ...(await localQuotas(cluster, definition, source)),
   ];
 }
@@ -64,17 +66,20 @@ async function localOffsets(
 
 async function localAcls(
   cluster: Cluster,
-  { copiesAcls }: MirrorDefinition,
+  { copiesAcls, aclScope }: MirrorDefinition,
   { acls: listing }: SourceInventory,
+  { status }: LocalInventory,
 ): Promise<Finding[]> {
   if (!copiesAcls || listing?.sourceError !== null) return [];
   const atSource = new Set(listing.acls.map(aclKey));
-  const extra = (await aclEntries(cluster).catch(() => [])).filter((acl) => !atSource.has(aclKey(acl)));
+  const extra = (await aclEntries(cluster).catch(() => []))
+    .filter((acl) => !atSource.has(aclKey(acl)))
+    .filter(
+      (acl) => aclScope === 'all' || (acl.resourceType === 'TOPIC' && status.topics.some(({ topic }) => covers(acl, topic))),
+    );
   if (extra.length === 0) return [];
-  const message = `${extra.length} ACL(s) exist here and not at the source: ${abridged(extra.map((acl) => aclText(acl as Acl)))}`;
-  return [
-    { ...warning, resource: '', message, remedy: 'a mirror never deletes ACLs; delete those that were revoked at the source' },
-  ];
+  const message = `${extra.length} ACL(s) exist here and not at the source: ${abridged(extra.map(aclText))}`;
+  return [{ ...warning, resource: '', message, remedy: 'delete those that should not apply here' }];
 }
 
 async function localQuotas(

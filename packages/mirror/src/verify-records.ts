@@ -86,7 +86,7 @@ function* comparisonsOf(
 ): Generator<Comparison> {
   const [copy, found] = [copies.get(topic), localTopics.get(topic)];
   if (copy === undefined || found === undefined || isRecreated) return;
-  // Compare the records even if the local topic cannot be described, because that failure does not block a promotion.
+  // Compare the records even if the local topic cannot be described, because the operator may accept that failure.
   const local = 'error' in found ? undefined : found;
   const sourceConfig = (key: string): string => configs.find(({ name }) => name === key)?.value ?? '';
   const isCompacted = [sourceConfig('cleanup.policy'), local?.configs.get('cleanup.policy')].some((one) =>
@@ -187,7 +187,7 @@ function lastingRemedy(error: unknown): string | null {
   return isDenied ? 'run this as a user who has READ on the topic in this cluster' : null;
 }
 
-function sourceReader(
+export function sourceReader(
   cluster: Cluster,
   params: TopicPartition & { readonly mirror: string; readonly maxBytes: number; readonly timeoutMs: number },
 ): ReadChunk {

@@ -10,26 +10,26 @@ import {
   type Cluster,
   type MirrorStatus,
 } from '@jackdaw/client';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, schemasTopic } from '@jackdaw/protocol';
 import { compareInventories, copiesByName } from './compare-inventories.ts';
 import { isComplete, type Finding, type LocalInventory, type SourceInventory } from './findings.ts';
 import { readLocalGroups, readLocalTopics, unreadable } from './local-inventory.ts';
-import { promotionObstacles } from './promotion-obstacles.ts';
 import { enforcedAclEntries, quotaEntries } from './source-inventory.ts';
 import { checkPromotedTogether } from './streams-state.ts';
 import { findLeftovers } from './verify-leftovers.ts';
+import { checkDeadLetterTopics, checkReportedProblems } from './verify-problems.ts';
 import { verifyRecords, type RecordOptions } from './verify-records.ts';
+import { verifySchemas } from './verify-schemas.ts';
 
 export interface VerifyOptions extends RecordOptions {
   /** Local topic names. With them, only these topics and their groups' offsets are compared. */
   readonly topics?: readonly string[] | undefined;
   /** Whether to watch a source that has changed recently for a few seconds, to find out if it is still being written. */
   readonly waitsForIdle?: boolean;
-  /**
-   * Whether the topics are about to be promoted. If so, their records are compared only if no other finding already blocks the
-   * promotion.
-   */
+  /** Whether the topics are about to be promoted, and must therefore include all that belongs with them. */
   readonly isForPromotion?: boolean;
+  /** Decides from the other findings whether to skip the comparison of records, which can take long. */
+  readonly skipsRecords?: (findings: readonly Finding[]) => boolean;
 }
 
 export interface Verification {
@@ -63,11 +63,17 @@ export async function verifyMirror(cluster: Cluster, mirror: string, options: Ve
   const findings = [
     ...checkRequested(names ?? [], source, mirror),
     ...compareInventories(source, local),
+    ...checkReportedProblems(status, groups),
     ...(options.isForPromotion === true ? groups.flatMap((group) => checkPromotedTogether(group, mirror)) : []),
+    ...(options.isForPromotion === true ? await checkDeadLetterTopics(cluster, status, groups) : []),
     ...(await findLeftovers(cluster, source, local)),
   ];
-  if (options.isForPromotion !== true || promotionObstacles(findings).length === 0)
-    pushAll(findings, await verifyRecords(cluster, sourceTopics, local, options));
+  if (source.topics.sourceError === null) {
+    const isCompared = names?.includes(schemasTopic) ?? true;
+    const withSchemas = isCompared ? status : await mirrorStatus(cluster, mirror, [schemasTopic]);
+    pushAll(findings, await verifySchemas(cluster, withSchemas, { ...options, isCompared }));
+  }
+  if (options.skipsRecords?.(findings) !== true) pushAll(findings, await verifyRecords(cluster, sourceTopics, local, options));
   const partitions = sourceTopics.reduce((sum, topic) => sum + topic.partitions.length, 0);
   const compared = { topics: sourceTopics.length, partitions, groups: groups.length, acls: acls.length, quotas: quotas.length };
   return { mirror, isComplete: isComplete(findings), isDeep, compared, findings };

@@ -24,6 +24,7 @@ export const queueRoleKey = 'jackdaw.queue.role';
 /**
  * The topic config that lists the topics that a promoted topic was mirrored from, because dead letters and redrive logs refer to
  * topics by id. An item is a topic id, followed for a dead-letter topic by each partition's copied end offset, as in `ID:17:4`.
+ * `_schemas` has such a list too, from which the registry derives its first id.
  */
 export const promotedFromKey = 'jackdaw.promoted.from';
 /**

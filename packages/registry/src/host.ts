@@ -34,6 +34,8 @@ export interface RegistryHost extends EventLoop {
    * Returns the reason why the registry is read-only, such as another registry writing to the topic, or null if it is writable.
    */
   whyReadOnly(): string | null;
+  /** Returns the lowest id that a new schema may get. */
+  firstId(): number;
   /** Returns the context that a topic's config names, such as `.sales`, or null if it names none. */
   contextOfTopic(topic: string): string | null;
   readonly limits: Limits;

@@ -70,7 +70,7 @@ export class SchemaRegistry {
   constructor(host: RegistryHost, formats: Formats) {
     this.#host = host;
     const used = host.work === undefined ? formats : this.#deferred.formats(formats);
-    this.#log = new SchemaLog(host, () => new RegistryState({ ...used, md5 }));
+    this.#log = new SchemaLog(host, () => new RegistryState({ ...used, md5, firstId: () => host.firstId() }));
     this.#refresher = new StateRefresher(host, this.#log);
   }
 

@@ -166,6 +166,7 @@ export class MemoryBrokers {
         return this.#registries[this.leader]!.handleForwarded(request, caller);
       },
       contextOfTopic: (topic) => this.topicContexts.get(topic) ?? null,
+      firstId: () => 1,
       whyReadOnly: () => this.readOnlyReason,
       ...(this.#worker !== null && { work: (work: SchemaWork) => this.#work(work) }),
       prepareWrite: () => Promise.resolve(),

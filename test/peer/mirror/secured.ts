@@ -3,7 +3,8 @@
  * broker config. A broker of each cluster is killed during the promotion.
  *
  * A Kafka Streams application (a streams group, exactly once) and a Kafka Connect worker are killed at the source and restarted
- * on Jackdaw without any local state. Every word must be counted once, and every line copied once.
+ * on Jackdaw without any local state. Every word must be counted once, and every line copied once. A share group must
+ * keep its configs and continue where it stopped, and the schemas must keep their ids. No command may need an override.
  *
  *   node dist/test/peer/mirror/secured.js
  */
@@ -11,6 +12,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  alterConfigs,
   alterQuotas,
   createAcls,
   describeConfigs,
@@ -18,9 +20,11 @@ import {
   listAcls,
   listGroups,
   Producer,
+  ShareConsumer,
   type Acl,
   type Cluster,
 } from '@jackdaw/client';
+import { schemasTopic } from '@jackdaw/protocol';
 import { issueCertificate } from '@jackdaw/pki';
 import { installJava, kafkaVersion } from '../java.ts';
 import { MissingProgramError } from '../missing-program.ts';
@@ -53,7 +57,10 @@ const sourceSettings = {
 const targetSettings = [
   'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'super.users=User:ANONYMOUS',
+  'schema.registry.port=0',
 ];
+
+const shareConfigs = { 'share.auto.offset.reset': 'earliest', 'share.isolation.level': 'read_committed' };
 
 const running: RunningSide[] = [];
 try {
@@ -73,11 +80,13 @@ async function migrate(stage: Stage): Promise<void> {
   const { from, to } = stage;
   await secureSource(stage);
   await writeHistory(stage);
+  await writeSchema(stage);
+  await startShareGroup(stage);
   const [words, connect] = [await WordCount.prepare(stage), await ConnectWorker.prepare(stage)];
   await Promise.all([words.run(from, stage.kafkaAddress, 'streams'), connect.run(from, stage.kafkaAddress)]);
   assert.equal((await listGroups(from)).find(({ groupId }) => groupId === 'words')?.type, 'streams');
 
-  await runCommand(stage, 'jackdaw mirror create kafka --source kafka.properties --acls --quotas --dry-run');
+  await runCommand(stage, 'jackdaw mirror create kafka --source kafka.properties --dry-run');
   await runCommand(stage, 'jackdaw mirror create kafka --source kafka.properties --acls --quotas');
   await Promise.all([words.work(from), connect.work(from)]);
   await Promise.all([words.kill(from), connect.kill()]);
@@ -97,6 +106,10 @@ async function migrate(stage: Stage): Promise<void> {
   const [history] = await describeConfigs(to, [{ type: 'topic', name: 'history' }], { keys: ['retention.ms'] });
   assert.equal(history?.entries[0]?.value, String(365 * dayMs));
   assert.deepEqual(await aclsOf(to), await aclsOf(from));
+  await checkShareGroup(stage);
+  assert.match(await runCommand(stage, 'jackdaw schema get history-value -o json'), /"id": 7\b/);
+  writeFileSync(join(stage.directory, 'note.avsc'), '"int"');
+  assert.match(await runCommand(stage, 'jackdaw schema register notes-value note.avsc -o json'), /"id": 10000001\b/);
   await Promise.all([words.run(to, stage.jackdawAddress, 'streams'), connect.run(to, stage.jackdawAddress)]);
   await Promise.all([words.expectExact(stage.jackdawAddress), connect.expectExact(to)]);
   assert.deepEqual(stage.jackdaw.crashes, []);
@@ -117,6 +130,7 @@ async function secureSource({ from, kafka, directory }: Stage): Promise<void> {
     allow('mirror', 'READ', 'TOPIC'),
     allow('mirror', 'DESCRIBE_CONFIGS', 'TOPIC'),
     allow('mirror', 'DESCRIBE', 'GROUP'),
+    allow('mirror', 'DESCRIBE_CONFIGS', 'GROUP'),
     allow('mirror', 'DESCRIBE', 'CLUSTER', 'kafka-cluster'),
     allow('mirror', 'DESCRIBE_CONFIGS', 'CLUSTER', 'kafka-cluster'),
     allow('auditor', 'READ', 'TOPIC', 'history'),
@@ -142,6 +156,49 @@ async function writeHistory(stage: Stage): Promise<void> {
   const timestamp = Date.now() - 30 * dayMs;
   await Promise.all(Array.from({ length: 1_000 }, (_, i) => producer.send({ topic: 'history', value: String(i), timestamp })));
   await producer.close();
+}
+
+/** Writes a schema as Confluent's registry does. */
+async function writeSchema(stage: Stage): Promise<void> {
+  await createAtSource(stage, { name: schemasTopic, partitions: 1, configs: { 'cleanup.policy': 'compact' } });
+  const version = { subject: 'history-value', version: 1 };
+  const producer = new Producer(stage.from);
+  await producer.send({
+    topic: schemasTopic,
+    key: JSON.stringify({ keytype: 'SCHEMA', ...version, magic: 1 }),
+    value: JSON.stringify({ ...version, id: 7, schema: '"string"', deleted: false }),
+  });
+  await producer.close();
+}
+
+/** Leaves a share group that has processed the first of two records. */
+async function startShareGroup(stage: Stage): Promise<void> {
+  const { from } = stage;
+  await createAtSource(stage, { name: 'mail', partitions: 1 });
+  const changes = Object.entries(shareConfigs).map(([key, value]) => ({ key, value, operation: 'set' as const }));
+  assert.ifError((await alterConfigs(from, { type: 'group', name: 'mailers' }, changes)).error);
+  const producer = new Producer(from);
+  await producer.send({ topic: 'mail', value: 'sent at the source' });
+  assert.deepEqual(await takeMail(from), ['sent at the source']);
+  await producer.send({ topic: 'mail', value: 'still waiting' });
+  await producer.close();
+}
+
+async function checkShareGroup({ to }: Stage): Promise<void> {
+  const [group] = await describeConfigs(to, [{ type: 'group', name: 'mailers' }], { keys: Object.keys(shareConfigs) });
+  assert.deepEqual(Object.fromEntries(group?.entries.map(({ name, value }) => [name, value]) ?? []), shareConfigs);
+  assert.deepEqual(await takeMail(to), ['still waiting']);
+}
+
+async function takeMail(cluster: Cluster): Promise<string[]> {
+  const consumer = new ShareConsumer(cluster, { groupId: 'mailers', topics: ['mail'] });
+  try {
+    const records = await consumer.poll(120_000);
+    assert.deepEqual(await consumer.acknowledge(records, 'accept'), []);
+    return records.map(({ value }) => Buffer.from(value ?? []).toString());
+  } finally {
+    await consumer.close();
+  }
 }
 
 async function aclsOf(cluster: Cluster): Promise<string[]> {

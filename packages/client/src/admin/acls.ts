@@ -55,7 +55,7 @@ export async function listAcls(cluster: Cluster, filter: AclFilter = {}, options
   return cluster.retrying(
     async () => {
       const { errorCode, errorMessage, resources } = await cluster.callAny(apis.describeAcls, {
-        ...wireFilter(filter),
+        ...aclFilterToWire(filter),
         ...options,
       });
       expectSuccess(errorCode, errorMessage);
@@ -98,7 +98,7 @@ export async function mayCreateAcls(cluster: Cluster): Promise<boolean> {
 export async function deleteAcls(cluster: Cluster, filters: readonly AclFilter[], options: AclOptions = {}): Promise<Acl[]> {
   return cluster.retrying(
     async () => {
-      const { filterResults } = await cluster.callAny(apis.deleteAcls, { filters: filters.map(wireFilter), ...options });
+      const { filterResults } = await cluster.callAny(apis.deleteAcls, { filters: filters.map(aclFilterToWire), ...options });
       for (const { errorCode, errorMessage, matchingAcls } of filterResults) {
         expectSuccess(errorCode, errorMessage);
         const failed = matchingAcls.find((acl) => acl.errorCode !== 0);
@@ -116,7 +116,7 @@ export function aclText({ principal, permission, operation, resourceType, resour
   return `${principal} ${permission === 'DENY' ? 'is denied' : 'is allowed'} ${operation} on ${resource} from ${host}`;
 }
 
-function wireFilter(filter: AclFilter) {
+export function aclFilterToWire(filter: AclFilter) {
   return {
     resourceTypeFilter: AclResource[filter.resourceType ?? 'ANY'],
     resourceNameFilter: filter.resourceName ?? null,

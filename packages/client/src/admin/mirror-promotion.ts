@@ -18,16 +18,25 @@ export interface PromotionObstacle {
   readonly message: string;
 }
 
-/** Returns once the action is recorded. {@link describeMirrors} shows when a promotion is complete. */
+/**
+ * Returns once the action is recorded. {@link describeMirrors} shows when a promotion is complete. `accepted` has the codes of the
+ * obstacles that the promotion should not wait for.
+ */
 export function alterMirrorTopics(
   cluster: Cluster,
   mirror: string,
   action: PromotionAction,
   names: readonly string[],
+  accepted: Iterable<string> = [],
 ): Promise<Outcome[]> {
   const topics = names.map((name) => ({ name, promotionId: -1, copiedEndOffsets: [] }));
   const attempt = async (): Promise<Outcome[]> => {
-    const { results } = await cluster.callAny(apis.alterMirrorTopics, { mirror, action: mirrorActions[action], topics });
+    const { results } = await cluster.callAny(apis.alterMirrorTopics, {
+      mirror,
+      action: mirrorActions[action],
+      topics,
+      accepted: [...accepted],
+    });
     expectNoRetriable(results);
     return results.map(({ name, errorCode, errorMessage }) => outcomeOf(name, errorCode, errorMessage));
   };

@@ -35,7 +35,7 @@ export interface PromotedTopic {
 
 /** Something that the mirror should copy and cannot. The problems of single partitions are part of their status. */
 export interface MirrorProblem {
-  /** `source`, `topic`, `config`, `group`, `acl`, `quota`, `promotion` or `coordinator`. Later releases may add kinds. */
+  /** For example `source`, `topic`, `config`, `group`, `acl`, `quota`, `promotion` or `coordinator`. Releases may add kinds. */
   readonly kind: string;
   /** The name of the source topic or the group, or '' if the problem concerns the whole mirror. */
   readonly resource: string;

@@ -13,7 +13,7 @@ import {
   type MirrorTopicStatus,
 } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, notFound, pageOf } from '@jackdaw/http';
-import { stateDirectoryWarnings } from '@jackdaw/mirror';
+import { stateDirectoryWarnings, withCompanions } from '@jackdaw/mirror';
 import type { MirroredTopicRow, MirrorRow, Mirrors } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { expectAllApplied } from '../partial-failure.ts';
@@ -167,10 +167,14 @@ async function promote(call: Call): Promise<{ topics: readonly string[]; warning
       `mirror ${mirror} is paused, so the remaining records would never be copied: ${remedy}`,
     );
   }
-  const options = { topics: named ?? undefined, codecs: call.host.codecs };
+  const together = named === null ? undefined : await call.withClient((cluster) => withCompanions(cluster, mirror, named));
+  if (together?.some((name) => !copiedNames.has(name)) === true) {
+    throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', 'not authorized to describe a topic that must be promoted with these');
+  }
+  const options = { topics: together, codecs: call.host.codecs };
   const remarks = isNow ? [] : await call.withClient((cluster) => expectPromotable(cluster, mirror, options));
   // List the mirror's topics only after the verification, during which the mirror may have created more.
-  const topics = [...new Set(named ?? topicsOf(call, mirror))];
+  const topics = together ?? topicsOf(call, mirror);
   const outcomes = await call.withClient((cluster) =>
     alterMirrorTopics(cluster, mirror, isNow ? 'promoteNow' : 'promote', topics),
   );

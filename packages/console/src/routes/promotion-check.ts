@@ -1,19 +1,19 @@
 /**
  * Verifies a mirror before the console promotes its topics, as `jackdaw mirror promote` does.
  */
-import { sleepUnlessAborted, type Cluster } from '@jackdaw/client';
+import type { Cluster } from '@jackdaw/client';
 import { ApiError } from '@jackdaw/http';
-import { promotionObstacles, promotionRemarks, verifyMirror } from '@jackdaw/mirror';
+import { checkPromotion, promotionRemarks } from '@jackdaw/mirror';
 import type { Codecs } from '@jackdaw/protocol';
 
-/** How long the mirror gets to resolve differences by itself, such as a new topic. */
+/** How long obstacles get to go away by themselves, such as a new topic that has no copy yet. */
 const timeoutMs = 10_000;
-const retryMs = 1_000;
 /**
  * The limits for comparing compacted topics with their source. The comparison runs inside the broker and within one HTTP request,
  * so larger topics must be verified with the CLI.
  */
 const scanLimits = { scanTimeoutMs: 20_000, keyLimits: { maxKeys: 50_000, maxBatchBytes: 8 * 1024 * 1024 } };
+const maxListedObstacles = 10;
 
 /**
  * Throws if the promotion would lose something, and otherwise returns the warnings that the CLI prints. If `topics` is undefined,
@@ -24,34 +24,14 @@ export async function expectPromotable(
   mirror: string,
   { topics, codecs }: { readonly topics: readonly string[] | undefined; readonly codecs: Codecs },
 ): Promise<string[]> {
-  const { clock, scheduler } = cluster.options.platform;
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
-  for (;;) {
-    const { findings } = await verifyMirror(cluster, mirror, {
-      topics,
-      timeoutMs,
-      codecs,
-      ...scanLimits,
-      isForPromotion: true,
-    });
-    const obstacles = promotionObstacles(findings);
-    const [first] = obstacles;
-    if (first === undefined) return promotionRemarks(findings).map(({ message }) => message);
-    const lasting = obstacles.find(({ resolvedBy }) => resolvedBy === 'operator');
-    if (lasting !== undefined || clock.monotonicMs() >= deadlineMs) {
-      const { message, remedy, code, severity } = lasting ?? first;
-      const isUnchecked = code === 'keys-differ' && severity === 'unknown';
-      const limits = isUnchecked
-        ? ' The console can compare only small compacted topics; use `jackdaw mirror promote` for others.'
-        : '';
-      const others = obstacles.length === 1 ? '' : ` \`jackdaw mirror verify\` lists ${obstacles.length - 1} more difference(s).`;
-      const choices = 'You can also promote only the complete topics, or promote immediately and accept the loss';
-      throw new ApiError(
-        409,
-        'MIRROR_INCOMPLETE',
-        `nothing was promoted: ${message}. Remedy: ${remedy}.${limits}${others} ${choices}`,
-      );
-    }
-    await sleepUnlessAborted(scheduler, retryMs, undefined);
+  const { findings, obstacles } = await checkPromotion(cluster, mirror, { topics, timeoutMs, codecs, ...scanLimits });
+  if (obstacles.length === 0) return promotionRemarks(findings).map(({ message }) => message);
+  const sentences = obstacles.slice(0, maxListedObstacles).map(({ message, remedy }) => `${message}. Remedy: ${remedy}.`);
+  if (obstacles.length > maxListedObstacles) sentences.push(`There are ${obstacles.length - maxListedObstacles} more obstacles.`);
+  if (obstacles.some(({ code, severity }) => code === 'keys-differ' && severity === 'unknown')) {
+    sentences.push('The console can compare only small compacted topics; use `jackdaw mirror promote` for others.');
   }
+  const codes = [...new Set(obstacles.map(({ code }) => code))].join(',');
+  sentences.push(`To go ahead regardless, run \`jackdaw mirror promote\` with --accept ${codes}`);
+  throw new ApiError(409, 'MIRROR_INCOMPLETE', `nothing was promoted: ${sentences.join(' ')}`);
 }

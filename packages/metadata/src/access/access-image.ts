@@ -48,6 +48,8 @@ export class AccessImage {
   readonly #acls = new Map<string, AclEntry>();
   /** Maps {@link aclKey} to the ACL's id, to detect duplicates. */
   readonly #aclIds = new Map<string, string>();
+  /** Maps the id of each ACL that a mirror has copied to that mirror's name. */
+  readonly #aclMirrors = new Map<string, string>();
   /** Keyed by user name, then by SCRAM mechanism. */
   readonly #users = new Map<string, ReadonlyMap<number, ScramCredential>>();
   readonly #tokens = new Map<string, DelegationToken>();
@@ -76,13 +78,24 @@ export class AccessImage {
     return this.#aclIds.has(aclKey(acl));
   }
 
+  /** Returns the name of the mirror that copied the ACL, or null if none did. */
+  mirrorOfAcl(id: string): string | null {
+    return this.#aclMirrors.get(id) ?? null;
+  }
+
+  /** Turns a deleted mirror's ACLs into ordinary ones, so that a later mirror with the same name cannot delete them. */
+  onMirrorDeleted(mirror: string): void {
+    for (const [id, name] of this.#aclMirrors) if (name === mirror) this.#aclMirrors.delete(id);
+  }
+
   replay(record: AccessRecord, delta?: AccessDelta): void {
     switch (record.type) {
       case 'accessControlEntry': {
-        const { type: _type, ...acl } = record;
+        const { type: _type, mirror, ...acl } = record;
         assert(!this.#acls.has(acl.id), `access control entry ${acl.id} is created twice`);
         this.#acls.set(acl.id, acl);
         this.#aclIds.set(aclKey(acl), acl.id);
+        if (mirror !== null) this.#aclMirrors.set(acl.id, mirror);
         delta?.acls.set(acl.id, acl);
         return;
       }
@@ -91,6 +104,7 @@ export class AccessImage {
         assert(acl !== undefined, `removal of the unknown access control entry ${record.id}`);
         this.#acls.delete(acl.id);
         this.#aclIds.delete(aclKey(acl));
+        this.#aclMirrors.delete(acl.id);
         delta?.acls.set(acl.id, null);
         delta?.removedAcls.push(acl);
         return;
@@ -116,6 +130,7 @@ export class AccessImage {
     const copy = new AccessImage();
     for (const [id, acl] of this.#acls) copy.#acls.set(id, acl);
     for (const [key, id] of this.#aclIds) copy.#aclIds.set(key, id);
+    for (const [id, mirror] of this.#aclMirrors) copy.#aclMirrors.set(id, mirror);
     for (const [name, credentials] of this.#users) copy.#users.set(name, credentials);
     for (const [id, token] of this.#tokens) copy.#tokens.set(id, token);
     for (const [key, quotas] of this.#quotas) copy.#quotas.set(key, quotas);
@@ -134,7 +149,9 @@ export class AccessImage {
     for (const { entity, values } of this.#quotas.values()) {
       for (const [key, value] of values) records.push({ type: 'clientQuota', entity, key, value, remove: false });
     }
-    for (const acl of this.#acls.values()) records.push({ type: 'accessControlEntry', ...acl });
+    for (const acl of this.#acls.values()) {
+      records.push({ type: 'accessControlEntry', ...acl, mirror: this.mirrorOfAcl(acl.id) });
+    }
     return records;
   }
 

@@ -3,12 +3,15 @@
  * and similar products where they have an equivalent.
  */
 
+import { sourceProtectedKey } from '@jackdaw/protocol';
 import type { ConfigSynonym, ConfigTable } from './config-key.ts';
 import { readKeyTable, tableOf } from './key-table.ts';
 
 const settings = `
 acl.sync.enable boolean false - cluster medium
-  Whether the source cluster's ACLs are copied to this cluster. ACLs are never deleted.
+  Whether the source cluster's ACLs are copied to this cluster. Their changes and deletions are followed until the promotion.
+acl.sync.scope string all {all,selected} cluster medium
+  Which ACLs are copied: all of them, or only those of the selected topics and groups.
 bytes.per.second long -1 >=-1 cluster medium
   Maximum rate at which each broker fetches from the source cluster. -1 means no limit.
 consumer.offset.sync.enable boolean true - cluster medium
@@ -108,6 +111,8 @@ export function isMirrorConnectionKey(name: string): boolean {
 const topicKeys = `
 mirror.name string '' - cluster medium
   Name of the mirror that copies this topic. The topic is read-only until a promotion removes this config.
+${sourceProtectedKey} boolean false - cluster medium
+  Whether the topic is protected in the source cluster. If so, its promotion sets jackdaw.protected.
 mirror.source.topic string '' - cluster medium
   Name of the topic in the source cluster.
 mirror.source.topic.id string '' - cluster medium

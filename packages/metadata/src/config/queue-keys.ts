@@ -5,7 +5,7 @@ import { readKeyTable } from './key-table.ts';
 
 const topicKeys = `
 ${promotedFromKey} string null - cluster low
-  The topics that a mirror copied this job topic or dead-letter topic from, which the controller sets at the promotion.
+  The topics that a mirror copied this job topic, dead-letter topic or _schemas from, which the controller sets at the promotion.
 ${queueRoleKey} string null {jobs,schedule,dead-letters,redrive-log} cluster low
   The topic's role in a job queue, which the controller sets. With jobs, retention.ms keeps the unfinished jobs.
 `;

@@ -22,6 +22,7 @@ import {
   type AclFilter,
 } from '../access/acl.ts';
 import type { AccessRecord } from '../access/access-records.ts';
+import { supportsCompleteMoves } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
@@ -41,19 +42,20 @@ const tooManyComparisons = apiError(
 
 export function createAcls(
   image: MetadataImage,
-  { creations }: CreateAclsRequest,
+  request: CreateAclsRequest,
   context: ControllerContext,
 ): OperationResult<CreateAclsResponseDraft> {
   const records: AccessRecord[] = [];
   const created = new Set<string>();
-  const results = creations.map(({ resourcePatternType: patternType, ...rest }) => {
+  const mirror = supportsCompleteMoves(image) && image.mirrors.configs.has(request.mirror) ? request.mirror : null;
+  const results = request.creations.map(({ resourcePatternType: patternType, ...rest }) => {
     const acl: AclBinding = { ...rest, patternType };
     const invalid = invalidAcl(acl);
     if (invalid !== null) return apiError('INVALID_REQUEST', invalid);
     const key = aclKey(acl);
     if (image.access.hasAcl(acl) || created.has(key)) return noError;
     created.add(key);
-    records.push({ type: 'accessControlEntry', id: context.newUuid(), ...acl });
+    records.push({ type: 'accessControlEntry', id: context.newUuid(), ...acl, mirror });
     return noError;
   });
   return { records, response: { throttleTimeMs: 0, results }, events: [] };

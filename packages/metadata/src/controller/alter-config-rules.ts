@@ -4,7 +4,7 @@
  * `ControllerConfigurationValidator`, `ConfigAdminManager`).
  */
 
-import { dedupWindowKey, queueRevisionKey } from '@jackdaw/protocol';
+import { dedupWindowKey, queueRevisionKey, sourceProtectedKey } from '@jackdaw/protocol';
 import { acksOneModeKey } from '../config/acks-keys.ts';
 import { brokerConfigKeys } from '../config/broker-keys.ts';
 import { parseClientMetricsConfig } from '../config/client-metrics.ts';
@@ -27,7 +27,7 @@ import {
   validateTopicConfigs,
 } from '../config/validate.ts';
 import { validateBrokerConfigChange } from '../config/validate-broker.ts';
-import { supportsAcksOneMode, supportsUnsetMinIsr } from '../features.ts';
+import { supportsAcksOneMode, supportsCompleteMoves, supportsUnsetMinIsr } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
 import { describedOverrides } from '../mirrors/mirror-configs.ts';
@@ -92,6 +92,9 @@ export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<s
   if (overrides.has(acksOneModeKey) && !supportsAcksOneMode(image)) {
     const remedy = "Finish the upgrade with `jackdaw cluster features upgrade`, or set it in the brokers' config files.";
     return apiError('INVALID_CONFIG', `${acksOneModeKey} can be set on a topic only from jackdaw.version 8. ${remedy}`);
+  }
+  if (overrides.has(sourceProtectedKey) && !supportsCompleteMoves(image)) {
+    return apiError('INVALID_CONFIG', `${sourceProtectedKey} can be set only from jackdaw.version 8.`);
   }
   const message = validateTopicConfigs(overrides);
   return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
@@ -253,6 +256,10 @@ function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | 
   if (overrides.size === 0) return checkUnused(image, resourceName);
   if ((overrides.get('bootstrap.servers') ?? '') === '') {
     return apiError('INVALID_CONFIG', `Mirror ${resourceName} requires bootstrap.servers, the address of the source cluster.`);
+  }
+  if (overrides.has('acl.sync.scope') && !supportsCompleteMoves(image)) {
+    const remedy = 'Finish the upgrade with `jackdaw cluster features upgrade`, or pass --acls to copy all ACLs.';
+    return apiError('INVALID_CONFIG', `Copying only the ACLs of the selected topics requires jackdaw.version 8. ${remedy}`);
   }
   return checkEach(overrides, validateMirrorConfig) ?? checkStoredSecrets(image, change);
 }

@@ -44,6 +44,7 @@ export function mirrorTopicFromConfigs(
     createdAtMs: -1,
     wasCompacted: false,
     copiedEndOffsets: [],
+    accepted: [],
   };
 }
 

@@ -28,6 +28,8 @@ export interface MirrorTopic {
   readonly wasCompacted: boolean;
   /** For a promoted topic, the offset at which each partition's copied records end. Otherwise empty. */
   readonly copiedEndOffsets: readonly number[];
+  /** The codes of the obstacles that the operator has accepted for the promotion in progress. */
+  readonly accepted: readonly string[];
 }
 
 export type MirrorConfigs = ReadonlyMap<string, string>;

@@ -19,7 +19,12 @@ function alter(cluster: TestController, resourceType: number, resourceName: stri
 function act(cluster: TestController, action: MirrorAction, fields: { promotionId?: number; copiedEndOffsets?: number[] } = {}) {
   const { promotionId } = cluster.image.mirrors.topics.get('orders')!;
   const topics = [{ name: 'orders', promotionId, copiedEndOffsets: [5, 6], ...fields }];
-  const { response } = cluster.handle(ApiKey.AlterMirrorTopics, { mirror: 'old', action: mirrorActions[action], topics });
+  const { response } = cluster.handle(ApiKey.AlterMirrorTopics, {
+    mirror: 'old',
+    action: mirrorActions[action],
+    topics,
+    accepted: [],
+  });
   const { errorCode } = (response as { results: Results }).results[0]!;
   return errorCode === 0 ? stateOf(cluster) : errorName(errorCode);
 }
@@ -110,4 +115,31 @@ test('a mirror can be deleted once its topics are promoted, and then forgets the
   assert.deepEqual([act(cluster, 'promoteNow'), act(cluster, 'complete')], ['promoting', 'promoted']);
   assert.equal(alter(cluster, mirror, 'old', { 'bootstrap.servers': null }), 'NONE');
   assert.deepEqual(mirrorRecordTypes(cluster.committed), []);
+});
+
+test('a copied ACL belongs to its mirror across a snapshot, until that mirror is deleted', () => {
+  const cluster = TestController.withBrokers([1]);
+  const create = () => alter(cluster, mirror, 'old', { 'bootstrap.servers': 'kafka:9092' });
+  const owners = (image: MetadataImage) => Array.from(image.access.acls.keys(), (id) => image.access.mirrorOfAcl(id));
+  create();
+  const acl = { resourceType: 2, resourceName: 'orders', resourcePatternType: 3, host: '*', operation: 3, permissionType: 3 };
+  cluster.handle(ApiKey.CreateAcls, { creations: [{ ...acl, principal: 'User:copied' }], mirror: 'old' });
+  cluster.handle(ApiKey.CreateAcls, { creations: [{ ...acl, principal: 'User:local' }] });
+  assert.deepEqual(owners(reloaded(cluster.committed)), ['old', null]);
+  alter(cluster, mirror, 'old', { 'bootstrap.servers': null });
+  create();
+  assert.deepEqual(owners(cluster.committed), [null, null]);
+});
+
+test('accepted obstacles last until the promotion is cancelled or complete', () => {
+  const cluster = withMirror();
+  const promote = (accepted: string[]) => {
+    const topics = [{ name: 'orders', promotionId: -1, copiedEndOffsets: [] }];
+    cluster.handle(ApiKey.AlterMirrorTopics, { mirror: 'old', action: mirrorActions.promote, topics, accepted });
+    return reloaded(cluster.committed).mirrors.topics.get('orders')?.accepted;
+  };
+  assert.deepEqual(promote(['hidden']), ['hidden']);
+  assert.deepEqual(promote(['transaction']), ['hidden', 'transaction']);
+  act(cluster, 'cancel');
+  assert.deepEqual(promote([]), []);
 });

@@ -12,6 +12,7 @@ const image = new MetadataImage();
 for (let i = 0; i < aclCount; i++) {
   image.replay({
     type: 'accessControlEntry',
+    mirror: null,
     id: `id-${i}`,
     resourceType: AclResource.TOPIC,
     resourceName: `topic-${i}.`,

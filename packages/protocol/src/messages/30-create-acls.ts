@@ -21,6 +21,8 @@ export const createAclsRequest = message(
     }),
     /** A Jackdaw extension: store the ACLs even if no authorizer is configured to enforce them. */
     withoutAuthorizer: tagged(ownTag, since(2, boolean)),
+    /** The mirror that copies these ACLs. Only brokers set this, in their requests to the controller. */
+    mirror: tagged(ownTag + 1, since(2, string)),
   },
 );
 export type CreateAclsRequest = Body<typeof createAclsRequest>;

@@ -1,7 +1,7 @@
 /**
  * The metadata records of mirrors. They are Jackdaw-specific, with keys far above Kafka's.
  */
-import { array, boolean, int64, int8, message, string, uuid } from '../schema.ts';
+import { array, boolean, int64, int8, message, ownTag, string, tagged, uuid } from '../schema.ts';
 
 /** Creates a mirror or replaces its configs. */
 export const mirrorRecord = message(
@@ -29,5 +29,6 @@ export const mirrorTopicRecord = message(
     createdAtMs: int64,
     wasCompacted: boolean,
     copiedEndOffsets: array(int64),
+    accepted: tagged(ownTag, array(string)),
   },
 );

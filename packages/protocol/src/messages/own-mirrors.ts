@@ -4,7 +4,7 @@
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { array, boolean, int16, int32, int64, int8, message, nullable, string } from '../schema.ts';
+import { array, boolean, int16, int32, int64, int8, message, nullable, ownTag, string, tagged } from '../schema.ts';
 
 const describeKey = 20_009;
 const alterKey = 20_010;
@@ -24,6 +24,12 @@ export type MirrorTopicState = (typeof mirrorTopicStates)[number];
 /** The actions of AlterMirrorTopics. Only brokers may send `finish` and `complete`. */
 export const mirrorActions = { promote: 0, promoteNow: 1, cancel: 2, finish: 3, complete: 4 } as const;
 export type MirrorAction = keyof typeof mirrorActions;
+
+/**
+ * The topic config that marks a read-only copy whose source is protected. The copy itself cannot be protected before its
+ * promotion, because it must follow the source's deletions and config changes.
+ */
+export const sourceProtectedKey = 'mirror.source.protected';
 
 /** Each broker reports only what it knows, so a client sends this request to all of them. */
 export const describeMirrorsRequest = message(
@@ -108,6 +114,8 @@ export const alterMirrorTopicsRequest = message(
       /** For `complete`: the offset at which each partition's copied records end. */
       copiedEndOffsets: array(int64),
     }),
+    /** For `promote`: the codes of the obstacles that the operator has accepted. The promotion does not wait for those. */
+    accepted: tagged(ownTag, array(string)),
   },
 );
 export type AlterMirrorTopicsRequest = Body<typeof alterMirrorTopicsRequest>;

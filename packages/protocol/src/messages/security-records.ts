@@ -5,7 +5,22 @@
  * APIs.
  */
 import type { Body } from '../schema.ts';
-import { array, boolean, bytes, float64, int32, int64, int8, message, nullable, string, uuid } from '../schema.ts';
+import {
+  array,
+  boolean,
+  bytes,
+  float64,
+  int32,
+  int64,
+  int8,
+  message,
+  nullable,
+  ownTag,
+  tagged,
+  withDefault,
+  string,
+  uuid,
+} from '../schema.ts';
 
 export const delegationTokenRecord = message(
   { name: 'DelegationTokenRecord', key: 10, versions: [0, 0], flexibleFrom: 0 },
@@ -61,6 +76,8 @@ export const accessControlEntryRecord = message(
     host: string,
     operation: int8,
     permissionType: int8,
+    /** The mirror that copied this ACL and may delete it again, or null. */
+    mirror: tagged(ownTag, withDefault(nullable(string), null)),
   },
 );
 export type AccessControlEntryRecord = Body<typeof accessControlEntryRecord>;

@@ -37,6 +37,12 @@ interface ContextState {
   missingAtMaxId: number;
 }
 
+interface RegistryStateOptions extends Formats {
+  readonly md5: Md5;
+  /** Returns the lowest id that a new schema may get. An import may use lower ones. */
+  readonly firstId?: () => number;
+}
+
 /** Records carry the id as a signed 32-bit integer. */
 export const maxSchemaId = 2 ** 31 - 1;
 const firstHighId = 2 ** 30;
@@ -59,9 +65,11 @@ export class RegistryState {
   readonly #strayKeys = new Map<string, string[]>();
   readonly #subjectNames = new SortedNames(this.#subjects);
   readonly #size = new RegistrySize();
+  readonly #firstId: () => number;
   #missingRecords = 0;
 
-  constructor({ md5, ...formats }: Formats & { readonly md5: Md5 }) {
+  constructor({ md5, firstId = () => 1, ...formats }: RegistryStateOptions) {
+    this.#firstId = firstId;
     this.schemas = new SchemaParser(formats, this, md5);
     this.contents = new Contents(md5);
   }
@@ -146,9 +154,11 @@ export class RegistryState {
   nextId(context: string): number | null {
     const state = this.#byContext.get(context);
     const skipped = this.#missingRecords - (state?.missingAtMaxId ?? 0);
-    if (state === undefined) return skipped < maxSchemaId ? skipped + 1 : null;
-    if (state.maxId + skipped < maxSchemaId) return state.maxId + skipped + 1;
-    let id = state.maxLowId + skipped + 1;
+    const idAfter = (highestId: number): number => Math.max(highestId + skipped + 1, this.#firstId() + skipped);
+    const next = idAfter(state?.maxId ?? 0);
+    if (next <= maxSchemaId) return next;
+    if (state === undefined) return null;
+    let id = idAfter(state.maxLowId);
     while (state.versionsById.has(id)) id++;
     return id <= maxSchemaId ? id : null;
   }

@@ -1,18 +1,30 @@
 /**
  * Applies a mirror's changes to the local (target) cluster, through the controller and the group coordinators.
  */
-import type { Acl, EntityQuotas, MirrorTopicStatus, TopicPartition } from '@jackdaw/client';
+import {
+  aclOf,
+  aclFilterToWire,
+  type Acl,
+  type EntityQuotas,
+  type MirrorTopicStatus,
+  type TopicPartition,
+} from '@jackdaw/client';
 import {
   auditTrailKey,
   configResourceTypes,
   effectiveTopicConfigText,
+  isBrokerTopic,
   maxConfigValueLength,
   mirrorTopicConfigs,
+  queueKindIn,
+  supportsCompleteMoves,
   validateTopicConfig,
 } from '@jackdaw/metadata';
 import type {
   FinishedCopy,
   GroupKey,
+  JobStates,
+  LocalAcl,
   LocalConfigs,
   LocalOffset,
   NewMirroredTopic,
@@ -34,12 +46,14 @@ const operations = { set: 0, delete: 1, append: 2 } as const;
 export class LocalCluster implements TargetCluster {
   readonly configs: LocalConfigs;
   readonly #broker: MirroringBroker;
+  readonly #mirror: string;
   readonly #groups: LocalGroups;
   readonly #controller: ReturnType<MirroringBroker['controllerFor']>;
 
   constructor(broker: MirroringBroker, mirror: string) {
     this.#controller = broker.controllerFor(mirror);
     this.#broker = broker;
+    this.#mirror = mirror;
     this.#groups = new LocalGroups(broker);
     this.configs = {
       accepts: (name, value) => name !== auditTrailKey && validateTopicConfig(name, value) === null,
@@ -49,6 +63,19 @@ export class LocalCluster implements TargetCluster {
 
   get hasAuthorizer(): boolean {
     return authorizerSettingsOf(this.#broker.config.view) !== null;
+  }
+
+  get canDeferProtection(): boolean {
+    return supportsCompleteMoves(this.#broker.image());
+  }
+
+  topicNames(): string[] {
+    const image = this.#broker.image();
+    return [...image.topicIdsByName.keys()].filter((name) => !isBrokerTopic(image, name));
+  }
+
+  isQueue(topic: string): boolean {
+    return queueKindIn(this.#broker.image(), topic) === 'queue';
   }
 
   topic(name: string): TargetTopic | null {
@@ -64,6 +91,13 @@ export class LocalCluster implements TargetCluster {
       .image()
       .mirrors.topicsOf(mirror)
       .filter(({ state }) => state !== 'promoted');
+  }
+
+  promotedTopicsOf(mirror: string): TopicCopy[] {
+    return this.#broker
+      .image()
+      .mirrors.topicsOf(mirror)
+      .filter(({ state }) => state === 'promoted');
   }
 
   async createTopics(topics: readonly NewMirroredTopic[]): Promise<ReadonlyMap<string, string>> {
@@ -174,6 +208,29 @@ export class LocalCluster implements TargetCluster {
     return this.#groups.commit(group, offsets);
   }
 
+  storeJobStates(groupId: string, states: JobStates): Promise<void> {
+    return this.#groups.storeJobStates(groupId, states);
+  }
+
+  acls(): LocalAcl[] {
+    const { access } = this.#broker.image();
+    return Array.from(access.acls.values(), (entry) => ({
+      acl: aclOf(entry),
+      isCopied: access.mirrorOfAcl(entry.id) === this.#mirror,
+    }));
+  }
+
+  async removeAcls(acls: readonly Acl[]): Promise<void> {
+    if (acls.length === 0) return;
+    const { filterResults } = await this.#controller.call(
+      controllerApis.deleteAcls,
+      { filters: acls.map(aclFilterToWire) },
+      timeoutMs,
+    );
+    const failed = filterResults.find(({ errorCode }) => errorCode !== 0);
+    if (failed !== undefined) throw failure('this cluster rejected a deletion', failed);
+  }
+
   async addAcls(acls: readonly Acl[]): Promise<void> {
     if (acls.length === 0) return;
     const creations = acls.map(({ resourceType, patternType, operation, permission, ...acl }) => ({
@@ -183,7 +240,7 @@ export class LocalCluster implements TargetCluster {
       operation: AclOperation[operation],
       permissionType: AclPermission[permission],
     }));
-    const { results } = await this.#controller.call(controllerApis.createAcls, { creations }, timeoutMs);
+    const { results } = await this.#controller.call(controllerApis.createAcls, { creations, mirror: this.#mirror }, timeoutMs);
     const failed = results.find(({ errorCode }) => errorCode !== 0);
     if (failed !== undefined) throw failure('this cluster rejected one', failed);
   }

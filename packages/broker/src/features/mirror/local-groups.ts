@@ -4,13 +4,15 @@
 import { KafkaError, type TopicPartition } from '@jackdaw/client';
 import { partitionFor } from '@jackdaw/coordinator';
 import { coordinatorTopics } from '@jackdaw/metadata';
-import type { GroupKey, LocalOffset } from '@jackdaw/mirror';
+import type { GroupKey, JobStates, LocalOffset } from '@jackdaw/mirror';
 import { ErrorCode, errorName, isError } from '@jackdaw/protocol';
+import { recordState } from '@jackdaw/share';
 import { peerApis, type PeerApi } from '../../core/peers/peer-apis.ts';
 import { PeerError } from '../../core/peers/peer-client.ts';
 import type { MirroringBroker } from './mirroring-broker.ts';
 
 const timeoutMs = 30_000;
+const maxBatchesPerWrite = 1_000;
 
 /** Errors that mean the group has members in this cluster. The mirror then leaves its offsets alone. */
 const activeGroupErrors: ReadonlySet<number> = new Set([
@@ -39,6 +41,43 @@ export class LocalGroups {
     if (codes.some((code) => activeGroupErrors.has(code))) return false;
     for (const code of codes) expectNone(code, groupId);
     return true;
+  }
+
+  async storeJobStates(groupId: string, { topic, partition, finished, backoffs }: JobStates): Promise<void> {
+    const { image, shareStateClient, platform } = this.#broker;
+    const found = image().topicByName(topic);
+    const leaderEpoch = found?.partitions.get(partition)?.leaderEpoch;
+    if (found === null || leaderEpoch === undefined) return;
+    const key = { groupId, topicId: found.id, partition };
+    const [summary = ErrorCode.COORDINATOR_NOT_AVAILABLE] = await shareStateClient.summarize(groupId, [key]);
+    if (isError(summary)) return expectNone(summary, groupId);
+    expectNone(summary.errorCode, groupId);
+    const { stateEpoch, startOffset } = summary;
+    const wallMs = platform.clock.wallMs();
+    const batches = [
+      // The partition's leader keeps archived records without deliveries outside its in-flight window, however many there are.
+      ...finished.map(({ from, to }) => ({
+        firstOffset: from,
+        lastOffset: to - 1,
+        deliveryState: recordState.archived,
+        deliveryCount: 0,
+      })),
+      ...backoffs.map(({ from, to, attempts, dueMs, error }) => ({
+        firstOffset: from,
+        lastOffset: to - 1,
+        deliveryState: recordState.available,
+        deliveryCount: attempts,
+        dueMs,
+        backoffMs: Math.max(0, Math.ceil(dueMs - wallMs)),
+        ...(error !== null && { lastError: error }),
+      })),
+    ];
+    const deliveryCompleteCount = finished.reduce((sum, { from, to }) => sum + to - from, 0);
+    for (let start = 0; start < batches.length; start += maxBatchesPerWrite) {
+      const chunk = batches.slice(start, start + maxBatchesPerWrite);
+      const state = { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount, batches: chunk };
+      expectNone(await shareStateClient.write(key, state), groupId);
+    }
   }
 
   async #committedOffsets(groupId: string, partitions: readonly TopicPartition[]): Promise<LocalOffset[]> {

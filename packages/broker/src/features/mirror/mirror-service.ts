@@ -20,6 +20,7 @@ import {
   type MirrorDefinition,
   type MirrorHost,
   type MirrorSource,
+  type TargetCluster,
 } from '@jackdaw/mirror';
 import { ErrorCode, mirrorTopicStates, type DescribeMirrorsRequest, type DescribeMirrorsResponse } from '@jackdaw/protocol';
 import type { AppendCheck } from '../../core/append/append-check.ts';
@@ -102,6 +103,10 @@ export class MirrorService implements BrokerFeature {
   sourceOf(name: string): MirrorSource | null {
     const mirror = this.#mirrors.get(name);
     return mirror === undefined ? null : { definition: mirror.definition, connect: () => this.#connect(name) };
+  }
+
+  targetOf(name: string): TargetCluster {
+    return new LocalCluster(this.#broker, name);
   }
 
   /** Describes the mirrors, with the progress of the partitions that this broker leads. */
@@ -227,7 +232,7 @@ export class MirrorService implements BrokerFeature {
         definition: () => mirror.definition,
         host: this.#host,
         connect: () => this.#connect(name),
-        target: new LocalCluster(broker, name),
+        target: this.targetOf(name),
       });
     } else {
       mirror.metadataCopier?.close();

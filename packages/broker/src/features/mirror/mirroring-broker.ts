@@ -21,7 +21,7 @@ export interface MirroringBroker {
   readonly replicas: ReplicaManager;
   readonly topicConfigs: TopicConfigs;
   readonly peers: PeerClient;
-  readonly shareStateClient: Pick<ShareStateClient, 'summarize'>;
+  readonly shareStateClient: Pick<ShareStateClient, 'summarize' | 'write'>;
   /** Creates an internal topic. */
   readonly createTopic: (name: string) => Promise<void>;
   /** Called for each append to a mirrored topic. */

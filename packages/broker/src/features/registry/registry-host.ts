@@ -5,7 +5,16 @@
 import type { EventLoop, Limits, NodeId, Offset, Timers } from '@jackdaw/base';
 import { unavailable } from '@jackdaw/http';
 import { configResourceTypes, schemaContextOf, type MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode, errorName, isError, toErrorCode, type Codecs, type ReadSchemaLogResponseDraft } from '@jackdaw/protocol';
+import {
+  ErrorCode,
+  errorName,
+  isError,
+  promotedFromKey,
+  schemasTopic,
+  toErrorCode,
+  type Codecs,
+  type ReadSchemaLogResponseDraft,
+} from '@jackdaw/protocol';
 import {
   SchemaRegistry,
   type Caller,
@@ -49,6 +58,11 @@ export interface BrokerRegistryOptions extends EventLoop {
 const leaderTimeoutMs = 10_000;
 const retryBackoffMs = 50;
 const callTimeoutMs = 30_000;
+/**
+ * The ids that are left to each registry from which `_schemas` was promoted. That registry may still assign ids to applications
+ * that move later, and their schemas must be imported here with the same ids.
+ */
+const idsPerSourceRegistry = 10_000_000;
 const program = new URL('../../../schema-thread.cjs', import.meta.url);
 
 export function newRegistry(options: BrokerRegistryOptions): SchemaRegistry {
@@ -130,6 +144,11 @@ class BrokerRegistryHost implements RegistryHost {
     const { topic, others } = this.#options;
     // Only the leader of `_schemas` checks whether another schema registry is writing, so only the leader reports that reason.
     return topic.problem ?? (this.leadership() === 'here' ? others.reason : null);
+  }
+
+  firstId(): number {
+    const sources = this.#options.image().overridesOf(configResourceTypes.topic, schemasTopic).get(promotedFromKey);
+    return 1 + (sources?.split(',').length ?? 0) * idsPerSourceRegistry;
   }
 
   contextOfTopic(topic: string): string | null {

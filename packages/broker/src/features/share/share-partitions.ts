@@ -4,7 +4,7 @@
  */
 import { Ledger, type Clock, type Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode, isError } from '@jackdaw/protocol';
+import { ErrorCode, isError, queueNames } from '@jackdaw/protocol';
 import type { SharePersister } from '@jackdaw/share';
 import type { TimestampSearches } from '../../core/fetch/timestamp-searches.ts';
 import type { ReplicaManager } from '../../core/replica/replica-manager.ts';
@@ -105,6 +105,17 @@ export class SharePartitions {
 
   onConfigChanged(groupId: string): void {
     for (const partition of [...(this.#groups.get(groupId)?.values() ?? [])]) partition.onConfigChanged();
+  }
+
+  /**
+   * Unloads the partitions of a queue that has just been promoted. Its mirror has written the jobs' states to the share
+   * coordinator, so a state that was loaded earlier would deliver finished jobs.
+   */
+  onMirrorStateChanged(topicName: string): void {
+    if (this.#options.image().mirrors.topics.get(topicName)?.state !== 'promoted') return;
+    for (const partition of [...(this.#groups.get(queueNames(topicName).groupId)?.values() ?? [])]) {
+      if (partition.leaderPartition.replica.topicName === topicName) partition.abort();
+    }
   }
 
   close(): void {

@@ -64,7 +64,8 @@ export class ShareService implements BrokerFeature {
     return { kind: 'readOnly', messageFor: (name) => `Only brokers can write to ${name}.` };
   }
 
-  onMetadata({ changedConfigs }: MetadataDelta): void {
+  onMetadata({ changedConfigs, mirrors }: MetadataDelta): void {
+    for (const topic of mirrors.topics) this.partitions.onMirrorStateChanged(topic);
     for (const { resourceType, resourceName } of changedConfigs.values()) {
       if (resourceType === configResourceTypes.group) this.partitions.onConfigChanged(resourceName);
     }

@@ -37,7 +37,10 @@ test('the retention of offsets is suspended while a topic is mirrored, and resta
   };
   const copy = { topicId, name: 'orders', mirror: 'old', sourceTopic: 'orders', sourceTopicId: '', promotionId: -1 };
   const setState = (state: 'mirroring' | 'promoted') => (delta: MetadataDelta) =>
-    image.mirrors.setTopic({ ...copy, state, createdAtMs: 0, wasCompacted: false, copiedEndOffsets: [] }, delta.mirrors);
+    image.mirrors.setTopic(
+      { ...copy, state, createdAtMs: 0, wasCompacted: false, accepted: [], copiedEndOffsets: [] },
+      delta.mirrors,
+    );
 
   assert.equal(topics.retentionStartMs('orders'), -Infinity);
   assert.equal(startAfter(setState('mirroring')), Infinity);

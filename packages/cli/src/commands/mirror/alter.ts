@@ -36,7 +36,7 @@ export const command = defineCommand({
       .option('add-group', repeated('Add groups to those whose offsets are copied'))
       .option('exclude-group', repeated('Add groups to the exclusions'))
       .option('unexclude-group', repeated('Remove groups from the exclusions'))
-      .option('acls', { type: 'boolean', describe: 'Copy ACLs; --no-acls stops copying them' })
+      .option('acls', { type: 'boolean', describe: 'Copy all ACLs; --no-acls stops copying them' })
       .option('quotas', { type: 'boolean', describe: 'Copy quotas; --no-quotas stops copying them' })
       .option('promotion-idle', duration('promotion-idle', 'How long the source must be idle before a promotion completes')),
   run: async (args, context) => {
@@ -62,6 +62,8 @@ export const command = defineCommand({
     const changes = [...values].flatMap(([key, value]): ConfigChange[] =>
       value === undefined ? [] : [{ key, value: String(value), operation: 'set' }],
     );
+    if (args.acls !== undefined && before.has('acl.sync.scope'))
+      changes.push({ key: 'acl.sync.scope', value: null, operation: 'delete' });
     if (argument !== undefined) {
       const properties = sourceProperties(argument, context.env);
       await withSource({ argument, properties, target, context }, async (source) =>

@@ -3,20 +3,25 @@
  */
 import { abridged } from '@jackdaw/base';
 import { alterConfigs, listMirrors, type ConfigChange } from '@jackdaw/client';
+import type { Selection } from '@jackdaw/mirror';
+import { schemasTopic } from '@jackdaw/protocol';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { flag, namesFrom, repeated, text } from '../../input/options.ts';
 import { formatBytes, parseBytes } from '../../input/quantities.ts';
-import { warnWithoutAuthorizer } from '../../mirror/authorizer-check.ts';
+import { checkAccess, warnWithoutAuthorizer } from '../../mirror/authorizer-check.ts';
 import { preview, type Preview, type PreviewedTopic } from '../../mirror/preview.ts';
 import { withSource } from '../../mirror/source-connection.ts';
 import { keptProperties } from '../../mirror/source-properties.ts';
+import { checkSchemas, unselectedCompanions } from '../../mirror/topic-selection.ts';
+import { acceptOption, expectNoObstacles, parseAccepted } from '../../obstacles.ts';
 import type { Output } from '../../output/output.ts';
 import { escapeControls } from '../../output/table.ts';
 import { sourceProperties } from '../../settings.ts';
 import { shellQuote } from '../../invocation.ts';
 
 const maxShownGroups = 20;
+const obstacleCodes = ['open-target', 'schemas', 'source-unreadable'];
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -32,11 +37,16 @@ export const command = defineCommand({
       .option('exclude-group', repeated('Groups to exclude'))
       .option('prefix', text('prefix', 'Prefix for the names of the copied topics'))
       .option('rate', text('rate', 'Rate limit per broker, in bytes per second, such as 50MB'))
-      .option('acls', flag('Also copy ACLs'))
+      .option('acls', {
+        type: 'boolean',
+        describe: 'Copy all ACLs, or none with --no-acls; default: those of the copied topics and groups',
+      })
       .option('quotas', flag('Also copy quotas'))
+      .option('accept', acceptOption)
       .option('dry-run', flag('Show what would be copied and skipped, without creating the mirror')),
   run: async (args, context) => {
     if (args.source === undefined) throw new UsageError('--source is required', 'specify host:port or a client properties file');
+    const accepted = parseAccepted(args.accept, obstacleCodes);
     const properties = sourceProperties(args.source, context.env);
     const target = await context.connect();
     if ((await listMirrors(target)).includes(args.name)) {
@@ -44,26 +54,53 @@ export const command = defineCommand({
         hint: 'see `jackdaw mirror status`',
       });
     }
-    if (args.acls) await warnWithoutAuthorizer(context.out, target);
-    const topics = { included: orAll(namesFrom([], args.topic)), excluded: namesFrom([], args.exclude) };
     const prefix = args.prefix ?? '';
+    const named: Selection = {
+      included: orAll(namesFrom([], args.topic)),
+      excluded: namesFrom([], args.exclude),
+      implied: prefix === '' ? [schemasTopic] : [],
+    };
     const groups = { included: orAll(namesFrom([], args.group)), excluded: namesFrom([], args['exclude-group']) };
     const rate = args.rate === undefined ? '' : String(parseBytes(args.rate, '--rate'));
-    const found = await withSource({ argument: args.source, properties, target, context }, (source) =>
-      preview(source, target, { topics, groups, prefix }),
+    const { topics, found, access, obstacles } = await withSource(
+      { argument: args.source, properties, target, context },
+      async (source) => {
+        const first = await preview(source, target, { topics: named, groups, prefix });
+        const companions = await unselectedCompanions(source, named, [...new Set(first.topics.flatMap((topic) => topic.groups))]);
+        if (companions.length > 0)
+          context.out.note(`including the topics that belong with the selected ones: ${companions.join(', ')}`);
+        const all = { ...named, included: [...named.included, ...companions] };
+        return {
+          topics: all,
+          found: companions.length === 0 ? first : await preview(source, target, { topics: all, groups, prefix }),
+          access: await checkAccess(source, target, { copiesAcls: args.acls !== false }),
+          obstacles: await checkSchemas(source, target, all, prefix),
+        };
+      },
     );
     await printPreview(context.out, found);
     context.out.note('not copied: users (use `jackdaw user import`), delegation tokens and transactional ids');
+    if (args.acls === true) await warnWithoutAuthorizer(context.out, target);
+    expectNoObstacles(context.out, [...access.obstacles, ...obstacles], accepted, {
+      code: 'MIRROR_INCOMPLETE',
+      message: `mirror ${args.name} was not created`,
+    });
+    // An accepted obstacle must not stop the mirror later.
+    const canReadAcls = !access.obstacles.some(({ code }) => code === 'source-unreadable');
+    const copiesSelectedAcls = args.acls === undefined && access.isEnforcedByBoth && canReadAcls;
+    const excluded = [...topics.excluded, ...(obstacles.length > 0 && prefix === '' ? [schemasTopic] : [])];
+    if (copiesSelectedAcls) context.out.note('ACLs to copy: those of the selected topics and groups; --acls copies all');
     if (args['dry-run']) return;
     const settings = new Map([
       ...keptProperties(properties),
       ...given('topics', topics.included.join(',')),
-      ...given('topics.exclude', topics.excluded.join(',')),
+      ...given('topics.exclude', excluded.join(',')),
       ...given('groups', namesFrom([], args.group).join(',')),
       ...given('groups.exclude', groups.excluded.join(',')),
       ...given('prefix', prefix),
       ...given('bytes.per.second', rate),
-      ...given('acl.sync.enable', args.acls ? 'true' : ''),
+      ...given('acl.sync.enable', args.acls === true || copiesSelectedAcls ? 'true' : ''),
+      ...given('acl.sync.scope', copiesSelectedAcls ? 'selected' : ''),
       ...given('quota.sync.enable', args.quotas ? 'true' : ''),
     ]);
     const changes = Array.from(settings, ([key, value]): ConfigChange => ({ key, value, operation: 'set' }));

@@ -4,7 +4,7 @@
  */
 import { abridged } from '@jackdaw/base';
 import { alterMirrorTopics, type MirrorStatus } from '@jackdaw/client';
-import { mirrorStatus, stateDirectoryWarnings } from '@jackdaw/mirror';
+import { findingCodes, mirrorStatus, stateDirectoryWarnings, withCompanions } from '@jackdaw/mirror';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError, type ExitCode } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
@@ -19,26 +19,37 @@ import {
   type Promotion,
 } from '../../mirror/promotion-checks.ts';
 import { waitUntilPromoted } from '../../mirror/promotion-wait.ts';
+import { acceptOption, parseAccepted } from '../../obstacles.ts';
 import { printOutcomes } from '../../outcomes.ts';
 
 export const command = defineCommand({
   build: (yargs) => {
-    yargs.default('timeout', '20s');
+    // A consumer that stops without leaving its group, as Kafka Streams does, stays a member for 45 seconds.
+    yargs.default('timeout', '50s');
     return yargs
       .positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' })
-      .positional('topics', { type: 'string', array: true, describe: 'Only these topics, by their names in this cluster' })
+      .positional('topics', {
+        type: 'string',
+        array: true,
+        describe: 'Only these topics and those that belong with them, by their names here',
+      })
+      .option('accept', acceptOption)
       .option('now', flag('Promote immediately; whatever has not been copied is lost'))
       .option('cancel', flag('Cancel a promotion that is still waiting for the source'));
   },
   run: async (args, context) => {
     if (args.now && args.cancel) throw new UsageError('--now and --cancel cannot be combined');
     const { name: mirror } = args;
+    const accepted = parseAccepted(args.accept, findingCodes);
     const cluster = await context.connect({ withCodecs: true });
     await expectMirror(cluster, mirror);
-    const named = args.topics?.length === 0 ? undefined : args.topics;
-    const promotion: Promotion = { context, cluster, mirror, named };
+    const given = args.topics ?? [];
+    const named = given.length === 0 ? undefined : await withCompanions(cluster, mirror, given);
+    const promotion: Promotion = { context, cluster, mirror, named, accepted };
     const status = await mirrorStatus(cluster, mirror, named);
-    expectCopies(status, named ?? []);
+    expectCopies(status, given);
+    const companions = named?.filter((name) => !given.includes(name)) ?? [];
+    if (companions.length > 0) context.out.note(`including the topics that belong with them: ${companions.join(', ')}`);
     if (args.cancel) return cancel(promotion, status);
     if (args.now) {
       const topics = expectSome(status);
@@ -59,7 +70,7 @@ export const command = defineCommand({
 });
 
 async function promote(promotion: Promotion, action: 'promote' | 'promoteNow', topics: readonly string[]): Promise<ExitCode> {
-  const outcomes = await alterMirrorTopics(promotion.cluster, promotion.mirror, action, topics);
+  const outcomes = await alterMirrorTopics(promotion.cluster, promotion.mirror, action, topics, promotion.accepted);
   const begun = outcomes.filter(({ error }) => error === undefined).map(({ name }) => name);
   for (const warning of stateDirectoryWarnings(begun, action === 'promoteNow')) promotion.context.out.warn(warning);
   await waitUntilPromoted(promotion, begun);

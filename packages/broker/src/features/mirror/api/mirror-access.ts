@@ -81,7 +81,7 @@ export function checkMirrorChange(
  * Whether this mirror config affects which ACLs the mirror copies. `prefix` does, because it is part of the ACLs' topic names.
  */
 function determinesCopiedAcls(name: string): boolean {
-  return name === aclSyncKey || name === 'prefix' || isMirrorConnectionKey(name);
+  return name.startsWith('acl.sync.') || name === 'prefix' || isMirrorConnectionKey(name);
 }
 
 /** Rejects a change that the mirror's next sync would undo. */

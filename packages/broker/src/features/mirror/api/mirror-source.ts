@@ -5,7 +5,7 @@
  * Both require ALTER_CONFIGS on the cluster. That permission already lets its holder copy whatever the mirror's user can read.
  */
 import { errorMessageOf } from '@jackdaw/base';
-import { apiError, effectiveTopicConfigText, validateTopicConfig, type ApiError } from '@jackdaw/metadata';
+import { apiError, type ApiError } from '@jackdaw/metadata';
 import { describeSourcePage, fetchChunk, maxSourceSessions, type MirrorSource } from '@jackdaw/mirror';
 import {
   apis,
@@ -51,10 +51,7 @@ export const describeMirrorSourceHandler = defineHandler({
           source: cluster,
           definition: source.definition,
           copies: broker.image().mirrors.topicsOf(request.mirror),
-          configs: {
-            accepts: (name: string, value: string) => validateTopicConfig(name, value) === null,
-            defaultOf: (name: string) => effectiveTopicConfigText(name, new Map(), broker.config.view),
-          },
+          target: broker.features.mirrors.targetOf(request.mirror),
           hasLocalTopic: (name: string) =>
             broker.image().topicByName(name) !== null && broker.image().mirrors.topics.get(name)?.mirror !== request.mirror,
           requested: request.topics === null ? null : new Set(request.topics),
