@@ -153,9 +153,6 @@ test('protection applies from the promotion on, even if the source is lost', asy
   await untilComplete();
   await source.stop();
   await expect('promote old --now --yes', 0);
-  const outcomes = await deleteTopics(to, ['ledger', 'lifted']);
-  assert.deepEqual(
-    outcomes.map(({ error }) => error?.codeName),
-    ['POLICY_VIOLATION', undefined],
-  );
+  assert.equal((await deleteTopics(to, ['ledger']))[0]?.error?.codeName, 'POLICY_VIOLATION');
+  assert.ifError((await deleteTopics(to, ['lifted']))[0]?.error);
 });

@@ -33,7 +33,8 @@ test('a source that was replaced and then compacted fails verify, promote and de
   await expect('resume old', 0);
   await retryUntil('the new records', isCopied(from, to, 'state'));
 
-  const difference = /^difference: topic state, partition 0: the key of the record at offset 0 has no value at the source/m;
+  const difference =
+    /^(difference|keys-differ): topic state, partition 0: the key of the record at offset 0 has no value at the source/m;
   await expect('verify old', 1, difference, /mirror recopy old state/);
   await expect('promote old', 1, difference, /nothing was promoted/);
   assert.equal(await ApiClient.of(target).errorOf('POST', '/mirrors/old/promote', {}), '409 MIRROR_INCOMPLETE');

@@ -94,7 +94,7 @@ test('promote exits with 4 if its last check cannot read the source', async (con
   await promotion;
 });
 
-test("a share group's configs follow the source until its topic is promoted, together with its dead-letter topic", async (context) => {
+test("a share group's configs are followed until its topic and its dead-letter topic are promoted", async (context) => {
   const { source, from, to, expect, untilComplete } = await migration(context);
   await source.createTopic('orders', { partitions: 1 });
   await source.createTopic('payments', { partitions: 1 });

@@ -159,7 +159,7 @@ test('state cannot be promoted without its input', async (context) => {
   const { source, to, expect, untilComplete } = await withApplication(context);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: 'count-totals-changelog' });
   await untilCaughtUp(to, 1);
-  await expect('promote old', 1, /^difference: .* inputs of Kafka Streams application count: words$/m, /--add-topic words/);
+  await expect('promote old', 1, /^streams-state: .* inputs of Kafka Streams application count: words$/m, /--add-topic words/);
   await expect('alter old --add-topic words', 0);
   await untilComplete();
 });

@@ -329,7 +329,7 @@ test('verify reports scheduled records, unenforced ACLs and a quota that only th
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, ...copied });
   await untilCaughtUp(to, 2);
   const misdirected =
-    /^(difference|scheduled-records): topic east\.later may have pending records, which would go to their targets' unprefixed names/m;
+    /^(difference|scheduled-records): topic east\.later may have pending records, .* their targets' unprefixed names/m;
   await expect(
     'verify old',
     1,
@@ -371,7 +371,7 @@ test('verify checks promoted topics, and delete fails only if the source has new
   const [aborting, committing] = [await begin('aborted'), await begin('committed')];
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await untilComplete();
-  await expect('verify old', 0, /^warning: topic aborted has an open transaction .* a promotion would abort/m);
+  await expect('verify old', 0, /^warning: topic aborted has an open transaction .* which a promotion would abort/m);
   await expect('promote old --now', 2, /open transaction/, /requires confirmation/);
   for (const topic of ['orders', 'aborted', 'committed']) await promote(to, topic, 'promoting');
   await target.produce('orders', ['here']);

@@ -1,9 +1,9 @@
 /**
  * Decides which of the source's ACLs this cluster should have, and which copied ones it should lose.
  *
- * A mirror changes the access to its read-only copies, but never to a topic that it has promoted, because this cluster's operators
- * are in charge of that topic. Unless it copies all ACLs, it also leaves this cluster's other topics alone. A wildcard or prefixed
- * ACL that would apply to such a topic is therefore replaced by a literal ACL for each copy that it covers.
+ * A mirror changes the access to its read-only copies, but never to a topic that it has promoted, because this cluster's
+ * operators are in charge of that topic. Unless it copies all ACLs, it also leaves this cluster's other topics alone. A wildcard
+ * or prefixed ACL that would apply to such a topic is therefore replaced by a literal ACL for each copy that it covers.
  */
 import { pushAll } from '@jackdaw/base';
 import type { Acl } from '@jackdaw/client';

@@ -153,7 +153,7 @@ function compareMirrored(source: SourceTopic, copy: MirrorTopicStatus, status: M
   const open = source.partitions.filter(({ lastStableOffset, endOffset }) => lastStableOffset < endOffset);
   if (open.length === 0) return findings;
   const where = partitionsText(open);
-  const message = `topic ${copy.topic} has an open transaction at the source (${where}), whose records a promotion would abort here`;
+  const message = `topic ${copy.topic} has an open transaction at the source (${where}), which a promotion would abort`;
   const remedy = 'let its producer commit it, or end it with `jackdaw transaction abort` at the source';
   return [...findings, { severity: 'warning', code: 'transaction', message, remedy, resolvedBy: 'mirror' }];
 }

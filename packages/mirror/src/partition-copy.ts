@@ -42,8 +42,8 @@ const maxCorruptResponses = 3;
  */
 const maxEmptyEnds = 2;
 /**
- * How long a partition that is finishing waits for an open transaction, which the operator has accepted or which began at the last
- * moment. This exceeds the time that Kafka needs by default to replace a failed coordinator, which then writes the markers.
+ * How long a partition that is finishing waits for an open transaction, which the operator has accepted or which began at the
+ * last moment. This exceeds the time that Kafka needs by default to replace a failed coordinator, which then writes the markers.
  */
 const markerTimeoutMs = 15_000;
 /**

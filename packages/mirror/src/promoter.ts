@@ -128,7 +128,10 @@ export class Promoter {
     // Check again that the topics are caught up. The sync may have added partitions, and the source may have received writes
     // meanwhile.
     const isStillDrained = this.#isDrained(copies, await target.progressOf(copies));
-    const obstacles = unaccepted(problems.list, copies);
+    // If the accepted codes cannot be recorded, leave those obstacles to the client's check, or they could not be accepted.
+    const obstacles = unaccepted(problems.list, copies).filter(
+      ({ kind }) => target.supportsCompleteMoves || !isFindingCode(kind),
+    );
     if (isStillDrained && obstacles.length === 0 && !signal.aborted) await target.finishCopies(definition.name, copies);
     return obstacles;
   }

@@ -24,8 +24,8 @@ export function checkStreamsState(group: SourceGroup, mirror: string, promoted: 
   if (group.mayHideStreamsTopics) {
     findings.push({
       ...subject,
-      // If some internal topics are visible, accepting `hidden` is enough. An operator who has granted access to some of them knows
-      // about them.
+      // If some internal topics are visible, accepting `hidden` is enough. An operator who has granted access to some of them
+      // knows about them.
       ...(streamsTopics.length > 0 && { code: 'hidden' }),
       severity: 'unknown',
       message: `the source may hide internal topics of Kafka Streams application ${groupId}, which would resume without them`,

@@ -74,8 +74,11 @@ export interface TargetCluster {
   readonly configs: LocalConfigs;
   /** Without an authorizer, ACLs are stored but not enforced. */
   readonly hasAuthorizer: boolean;
-  /** Whether a copy can be marked, so that its promotion protects it. False until an upgrade from 0.8.0 is finished. */
-  readonly canDeferProtection: boolean;
+  /**
+   * Whether the metadata can record that a copy's source is protected, and the obstacles that a promotion has accepted. False
+   * until an upgrade from 0.8.0 is finished.
+   */
+  readonly supportsCompleteMoves: boolean;
   /** Returns the names of all topics except the internal ones. */
   topicNames(): string[];
   /** Whether the topic is a queue's job topic. */

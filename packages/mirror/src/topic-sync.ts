@@ -126,7 +126,7 @@ async function describeSettings(
       return [];
     }
     const settings = settingsToCopy(configs.entries, target.configs);
-    if (target.canDeferProtection && isProtected(configs.entries)) settings.set(sourceProtectedKey, 'true');
+    if (target.supportsCompleteMoves && isProtected(configs.entries)) settings.set(sourceProtectedKey, 'true');
     const role = configs.entries.find(({ name }) => name === queueRoleKey)?.value;
     const isQueue = queueKindOf(topic.name, { role }) === 'queue';
     const skipped = skippedSettings(configs.entries, target.configs).filter((key) => !isClusterSpecific(key));

@@ -53,11 +53,12 @@ export async function checkDeadLetterTopics(
     const isMissing = described?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     const isReadOnly = (await describeMirrors(cluster, { topics: [topic] })).some((mirror) => mirror.topics.length > 0);
     if (!isMissing && !isReadOnly) continue;
+    const fault = isMissing ? 'has no copy' : 'would stay read-only';
     findings.push({
       severity: 'difference',
       code: 'companions',
       resource: groupId,
-      message: `share group ${groupId} writes its dead letters to ${topic}, which ${isMissing ? 'has no copy' : 'would stay read-only'}`,
+      message: `share group ${groupId} writes its dead letters to ${topic}, which ${fault}`,
       remedy: isMissing ? `run \`jackdaw mirror alter ${name} --add-topic ${topic}\`, or create it here` : `promote ${topic} too`,
       resolvedBy: 'operator',
     });

@@ -59,7 +59,7 @@ async function probeAuthorizer(cluster: Cluster): Promise<'none' | 'readable' | 
   }
 }
 
-/** Returns null if the cluster does not show the value. Kafka omits the config if it is not set, and otherwise hides its value. */
+/** Returns null if the value is hidden. Kafka omits the config if it is not set, and otherwise hides its value. */
 async function allowsEveryone(cluster: Cluster): Promise<boolean | null> {
   const resource = { type: 'broker' as const, name: String([...cluster.brokers.keys()][0]) };
   const [configs] = await describeConfigs(cluster.probing(), [resource], { keys: [allowEveryoneKey] });

@@ -86,6 +86,8 @@ async function giveUp(
     });
   }
   throw new CommandError('MIRROR_INCOMPLETE', `${summary}, and was cancelled: ${detail}`, {
-    hint: 'stop the producers or remove the cause, and promote again. --timeout waits longer, --accept takes a code in parentheses, and --now accepts any loss',
+    hint:
+      'stop the producers or remove the cause, and promote again; --timeout waits longer, ' +
+      '--accept overrides a code that is shown in parentheses, and --now accepts any loss',
   });
 }

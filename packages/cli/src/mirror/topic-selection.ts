@@ -30,7 +30,7 @@ export async function checkSchemas(
   const hasSchemas = async (cluster: Cluster): Promise<boolean> =>
     (await listTopics(cluster)).some(({ name }) => name === schemasTopic);
   if (isExcluded(schemasTopic, selection) || !(await hasSchemas(source))) return [];
-  const alternative = `If the copies need no schemas, or their schemas are here with the same ids, pass --exclude ${schemasTopic}`;
+  const alternative = `If the copies need none of the source's schemas, pass --exclude ${schemasTopic}`;
   if (prefix !== '') {
     const message = `with a prefix, this cluster's registry does not get the source's schemas, which are in ${schemasTopic}`;
     return [{ code: 'schemas', message, remedy: `copy ${schemasTopic} with a second mirror that has no prefix. ${alternative}` }];

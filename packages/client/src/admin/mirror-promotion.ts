@@ -19,8 +19,8 @@ export interface PromotionObstacle {
 }
 
 /**
- * Returns once the action is recorded. {@link describeMirrors} shows when a promotion is complete. `accepted` has the codes of the
- * obstacles that the promotion should not wait for.
+ * Returns once the action is recorded. {@link describeMirrors} shows when a promotion is complete. `accepted` has the codes of
+ * the obstacles that the promotion should not wait for.
  */
 export function alterMirrorTopics(
   cluster: Cluster,

@@ -65,7 +65,7 @@ export class LocalCluster implements TargetCluster {
     return authorizerSettingsOf(this.#broker.config.view) !== null;
   }
 
-  get canDeferProtection(): boolean {
+  get supportsCompleteMoves(): boolean {
     return supportsCompleteMoves(this.#broker.image());
   }
 

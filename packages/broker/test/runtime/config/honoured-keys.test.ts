@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { limitTable, type Limit } from '@jackdaw/base';
 import { acceptedRisksKey } from '@jackdaw/client';
 import { brokerConfigKeys, topicConfigKeys, type ConfigKey } from '@jackdaw/metadata';
-import { promotedFromKey, queueRevisionKey, queueRoleKey } from '@jackdaw/protocol';
+import { promotedFromKey, queueRevisionKey, queueRoleKey, sourceProtectedKey } from '@jackdaw/protocol';
 
 /** Relative to packages/broker/dist/test/runtime/config. */
 const packages = new URL('../../../../../', import.meta.url);
@@ -42,6 +42,7 @@ const constants = new Map([
   [promotedFromKey, 'promotedFromKey'],
   [queueRevisionKey, 'queueRevisionKey'],
   [queueRoleKey, 'queueRoleKey'],
+  [sourceProtectedKey, 'sourceProtectedKey'],
 ]);
 
 function readersOf(name: string): string[] {
