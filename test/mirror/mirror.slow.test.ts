@@ -4,8 +4,17 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
-import { commitOffsets, createTopics, describeConfigs, fetchOffsets, Producer, TransactionalProducer } from '@jackdaw/client';
+import {
+  alterMirrorTopics,
+  commitOffsets,
+  createTopics,
+  describeConfigs,
+  fetchOffsets,
+  Producer,
+  TransactionalProducer,
+} from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
+import { mirrorStatus } from '@jackdaw/mirror';
 import { endOf, isCopied, mirror, mirroredPartitions, promote, recordsOf, twoClusters } from './two-clusters.ts';
 
 test('a topic is mirrored with its offsets, transactions and groups, and clients continue after promotion', async (context) => {
@@ -142,15 +151,15 @@ test('promoted topics have all records even if brokers are killed during promoti
   }
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   for (const topic of topics) await retryUntil(`the copy of ${topic}`, isCopied(from, to, topic));
-  const opening = Promise.all(topics.map((topic) => promote(to, topic, 'finishing')));
+  await alterMirrorTopics(to, 'old', 'promote', topics, ['transaction']);
   // The broker with the lowest id performs the promotion, and any broker may lead one of the topics.
   for (const id of [1, 2]) {
     await target.broker(id).kill();
     await target.broker(id).start();
   }
-  await opening;
+  await retryUntil('the promotion', async () => (await mirrorStatus(to, 'old')).promoted.length === topics.length);
   for (const topic of topics) {
-    await target.produce(topic, ['here']);
+    await retryUntil('a write', () => target.produce(topic, ['here']).then(() => true));
     const values = (await recordsOf(to, topic)).map((record) => record.split(' ')[2]);
     assert.deepEqual(values, ['one', 'two', 'here']);
   }

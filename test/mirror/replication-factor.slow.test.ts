@@ -16,7 +16,8 @@ test('a copy gets the default factor, unless its source has a higher one', async
   await retryUntil('both copies', async () => (await mirroredTopics(to)).length === 2);
   const copyOf = async (name: string) => {
     const [configs] = await describeConfigs(to, [{ type: 'topic', name }], { keys: [growsWithClusterKey] });
-    return { replicas: (await to.topic(name)).partitions[0]?.replicas.length, grows: configs?.entries[0]?.value };
+    const { partitions } = await retryUntil(`the metadata of ${name}`, () => to.topic(name));
+    return { replicas: partitions[0]?.replicas.length, grows: configs?.entries[0]?.value };
   };
   assert.deepEqual(await copyOf('narrow'), { replicas: 3, grows: 'true' });
   assert.deepEqual(await copyOf('wide'), { replicas: 4, grows: 'false' });

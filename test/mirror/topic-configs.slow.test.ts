@@ -19,11 +19,11 @@ test('every topic config is copied, except for the reported ones that depend on 
   const local = { accepts: (name: string) => topicConfigKeys.has(name), defaultOf: () => null };
   const copied = settingsToCopy(entries, local);
   const skipped = skippedSettings(entries, local);
-  assert.deepEqual([...copied.keys(), ...skipped].toSorted(), names.toSorted());
+  // The promotion sets the protection.
+  assert.deepEqual([...copied.keys(), ...skipped, 'jackdaw.protected'].toSorted(), names.toSorted());
   assert.deepEqual(skipped.filter((name) => !/^(mirror|remote)\./.test(name)).toSorted(), [
     'confluent.placement.constraints',
     'follower.replication.throttled.replicas',
-    'jackdaw.protected',
     'leader.replication.throttled.replicas',
     'local.retention.bytes',
     'local.retention.ms',

@@ -154,7 +154,7 @@ function compareMirrored(source: SourceTopic, copy: MirrorTopicStatus, status: M
   if (open.length === 0) return findings;
   const where = partitionsText(open);
   const message = `topic ${copy.topic} has an open transaction at the source (${where}), which a promotion would abort`;
-  const remedy = 'let its producer commit it, or end it with `jackdaw transaction abort` at the source';
+  const remedy = 'let its producer commit or abort it, or wait until the source aborts it after its timeout';
   return [...findings, { severity: 'warning', code: 'transaction', message, remedy, resolvedBy: 'mirror' }];
 }
 
