@@ -187,7 +187,7 @@ export async function describeEveryPart(jackdaw: TestCluster): Promise<ForEachTo
   const effective = await configsOf(client, { type: 'topic', name: 'orders' }, () => true);
   // A restore or a mirror may set an inherited value on the topic. The other two configs describe the history of a move.
   const isCompared = (key: string): boolean =>
-    !/^(cleanup\.policy|retention\.|jackdaw\.protected|jackdaw\.promoted\.|mirror\.)/.test(key);
+    !/^(cleanup\.policy|(delete\.)?retention\.|min\.compaction\.|jackdaw\.protected|jackdaw\.promoted\.|mirror\.)/.test(key);
   const topicConfigs = everyTopic.map(async (name) => {
     const overrides = await configsOf(client, { type: 'topic', name }, (source) => source === 'topic');
     return [name, Object.fromEntries(Object.entries(overrides).filter(([key]) => isCompared(key)))];

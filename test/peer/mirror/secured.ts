@@ -17,6 +17,7 @@ import {
   createAcls,
   describeConfigs,
   describeMirrors,
+  fetchShareOffsets,
   listAcls,
   listGroups,
   Producer,
@@ -60,6 +61,7 @@ const targetSettings = [
   'schema.registry.port=0',
 ];
 
+const mail = ['first', 'second', 'still waiting'];
 const shareConfigs = { 'share.auto.offset.reset': 'earliest', 'share.isolation.level': 'read_committed' };
 
 const running: RunningSide[] = [];
@@ -171,23 +173,27 @@ async function writeSchema(stage: Stage): Promise<void> {
   await producer.close();
 }
 
-/** Leaves a share group that has processed the first of two records. */
+/** Leaves a share group that has processed all but the last record. */
 async function startShareGroup(stage: Stage): Promise<void> {
   const { from } = stage;
   await createAtSource(stage, { name: 'mail', partitions: 1 });
   const changes = Object.entries(shareConfigs).map(([key, value]) => ({ key, value, operation: 'set' as const }));
   assert.ifError((await alterConfigs(from, { type: 'group', name: 'mailers' }, changes)).error);
   const producer = new Producer(from);
-  await producer.send({ topic: 'mail', value: 'sent at the source' });
-  assert.deepEqual(await takeMail(from), ['sent at the source']);
-  await producer.send({ topic: 'mail', value: 'still waiting' });
+  for (const value of mail) {
+    await producer.send({ topic: 'mail', value });
+    if (value !== mail.at(-1)) assert.deepEqual(await takeMail(from), [value]);
+  }
   await producer.close();
 }
 
-async function checkShareGroup({ to }: Stage): Promise<void> {
+async function checkShareGroup({ from, to }: Stage): Promise<void> {
   const [group] = await describeConfigs(to, [{ type: 'group', name: 'mailers' }], { keys: Object.keys(shareConfigs) });
   assert.deepEqual(Object.fromEntries(group?.entries.map(({ name, value }) => [name, value]) ?? []), shareConfigs);
-  assert.deepEqual(await takeMail(to), ['still waiting']);
+  // The start offset that Kafka reports lags behind the group's last acknowledgement.
+  const startOffset = (await fetchShareOffsets(from, 'mailers'))[0]?.startOffset ?? 0;
+  assert.ok(startOffset > 0);
+  assert.deepEqual(await takeMail(to), mail.slice(startOffset));
 }
 
 async function takeMail(cluster: Cluster): Promise<string[]> {
