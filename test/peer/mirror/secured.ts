@@ -58,7 +58,6 @@ const sourceSettings = {
 const targetSettings = [
   'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'super.users=User:ANONYMOUS',
-  'schema.registry.port=0',
 ];
 
 const mail = ['first', 'second', 'still waiting'];

@@ -57,7 +57,8 @@ export async function setStage(running: RunningSide[], options: StageOptions): P
     version === kafkaVersion
       ? await startKafkaBrokers(running, { ...sourceSettings, ...(hasKills ? { 'broker.session.timeout.ms': '20000' } : {}) })
       : await startOlderKafka(running, version, sourceSettings);
-  const loginPorts = await freePorts(3);
+  const ports = await freePorts(6);
+  const [loginPorts, registryPorts] = [ports.slice(0, 3), ports.slice(3)];
   const jackdaw = await FaultCluster.start({
     // A mirrored topic gets its source's replication factor, or the default one if that is higher.
     settings: [
@@ -69,6 +70,7 @@ export async function setStage(running: RunningSide[], options: StageOptions): P
     launch: ({ nodeId }, command) => {
       const login = `SASL_PLAINTEXT://127.0.0.1:${loginPorts[nodeId - 1]}`;
       const args = command.args.map((arg) => (arg.startsWith('listeners=') ? `${arg},${login}` : arg));
+      args.push('--set', `schema.registry.port=${registryPorts[nodeId - 1]}`);
       return { ...command, args: [...args, '--set', 'sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512'] };
     },
   });
