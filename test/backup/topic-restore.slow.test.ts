@@ -102,6 +102,13 @@ test('one run lists all obstacles and changes nothing, and --accept goes ahead d
   await worker.close();
 });
 
+test("a copy is decoded with its original's schemas", async (t) => {
+  const cluster = await BackedUpCluster.start(t, { topics: ['orders'], config: { 'schema.registry.port': 0 } });
+  await cluster.expect('produce orders --value-schema "int" --value 4711', 0);
+  await cluster.expect(`${restore} --point ${await cluster.nextPoint()} --topic orders --as copy`, 0);
+  await cluster.expect('consume copy --from-beginning --exit', 0, /^4711$/m);
+});
+
 test('a group that is running during a restore continues where it was at the restore point', async (t) => {
   const cluster = await BackedUpCluster.start(t, { topics: ['orders'] });
   const { jackdaw, client } = cluster;

@@ -3,7 +3,8 @@
  * cannot bring schemas back, because their ids may have been taken since.
  */
 import { abridged, utf8Decode } from '@jackdaw/base';
-import { findTopic, KafkaError, listOffsets, PageReader, type Cluster } from '@jackdaw/client';
+import { createTopics, findTopic, KafkaError, listOffsets, PageReader, type Cluster } from '@jackdaw/client';
+import { schemaOriginKey, schemaOriginOf } from '@jackdaw/metadata';
 import { schemasTopic, type DecodedRecord } from '@jackdaw/protocol';
 import { fromBroker } from '../../broker-package.ts';
 import type { RestorePlan } from './restore-plan.ts';
@@ -22,8 +23,10 @@ interface RegisteredSchema {
 
 const maxListedSchemas = 5;
 
-export async function planSchemas({ point, cluster, readOptions, topics, obstacles }: RestorePlan): Promise<void> {
+export async function planSchemas(plan: RestorePlan): Promise<void> {
+  const { point, cluster, readOptions, topics, obstacles } = plan;
   if (!point.image.topicIdsByName.has(schemasTopic)) return;
+  if (plan.isCopy) await planSchemaOrigin(plan);
   const subjects = new Set(topics.flatMap(({ original }) => [`${original.name}-key`, `${original.name}-value`]));
   const forEachRecord = await fromBroker('forEachRecord');
   const needed = await readSchemas(
@@ -53,6 +56,16 @@ export async function planSchemas({ point, cluster, readOptions, topics, obstacl
       remedy: `restore as a user with READ on topic ${schemasTopic}`,
     });
   }
+}
+
+/** Lets readers decode a copy with the subjects of its original. Below `jackdaw.version` 8, the cluster rejects that config. */
+async function planSchemaOrigin({ cluster, topics: [copy] }: RestorePlan): Promise<void> {
+  const { name, original, overrides, configs } = copy;
+  if (configs.has(schemaOriginKey)) return;
+  const origin = schemaOriginOf(overrides, 'value') ?? original.name;
+  const topic = { name, partitions: 1, configs: { [schemaOriginKey]: origin } };
+  const [validated] = await createTopics(cluster, [topic], { validateOnly: true });
+  if (validated?.error === undefined) configs.set(schemaOriginKey, origin);
 }
 
 /** Returns the selected schemas that the records leave registered. A soft-deleted one counts, because it can be read by id. */
