@@ -81,6 +81,11 @@ export function supportsAcksOneMode(image: Pick<ImageContents, 'features'>): boo
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/** Whether a topic may set `jackdaw.schema.origin`. A controller of 0.8.0 would reject later changes to that topic's configs. */
+export function supportsSchemaOrigin(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /**
  * Whether leaders record when batches with old timestamps arrive (B24). A broker of 0.8.0 would delete them by their timestamps.
  */
@@ -128,6 +133,14 @@ export function supportsIdPartitioning(image: Pick<ImageContents, 'features'>): 
 
 /** Whether a leader may be asked to search its log for unscheduled records, which a broker of 0.8.0 cannot do. */
 export function supportsUnscheduledSearch(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
+/**
+ * Whether the metadata can record which ACLs a mirror has copied, whether its source topics are protected, and the obstacles that
+ * a promotion has accepted. A controller of 0.8.0 would drop or reject them.
+ */
+export function supportsCompleteMoves(image: Pick<ImageContents, 'features'>): boolean {
   return jackdawLevel(image) >= recopyLevel;
 }
 

@@ -55,7 +55,7 @@ export async function listAcls(cluster: Cluster, filter: AclFilter = {}, options
   return cluster.retrying(
     async () => {
       const { errorCode, errorMessage, resources } = await cluster.callAny(apis.describeAcls, {
-        ...wireFilter(filter),
+        ...aclFilterToWire(filter),
         ...options,
       });
       expectSuccess(errorCode, errorMessage);
@@ -84,11 +84,21 @@ export async function createAcls(cluster: Cluster, acls: readonly Acl[], options
   );
 }
 
+/** Whether the user has ALTER on the cluster. CreateAcls has no dry run that could tell. */
+export async function mayCreateAcls(cluster: Cluster): Promise<boolean> {
+  const describe = async (): Promise<boolean> => {
+    const body = await cluster.callAny(apis.describeCluster, { includeClusterAuthorizedOperations: true });
+    expectSuccess(body.errorCode, body.errorMessage);
+    return (body.clusterAuthorizedOperations & (1 << AclOperation.ALTER)) !== 0;
+  };
+  return cluster.retrying(describe, { what: 'describe the cluster' });
+}
+
 /** Deletes the ACLs that match any of the filters, and returns them. */
 export async function deleteAcls(cluster: Cluster, filters: readonly AclFilter[], options: AclOptions = {}): Promise<Acl[]> {
   return cluster.retrying(
     async () => {
-      const { filterResults } = await cluster.callAny(apis.deleteAcls, { filters: filters.map(wireFilter), ...options });
+      const { filterResults } = await cluster.callAny(apis.deleteAcls, { filters: filters.map(aclFilterToWire), ...options });
       for (const { errorCode, errorMessage, matchingAcls } of filterResults) {
         expectSuccess(errorCode, errorMessage);
         const failed = matchingAcls.find((acl) => acl.errorCode !== 0);
@@ -106,7 +116,7 @@ export function aclText({ principal, permission, operation, resourceType, resour
   return `${principal} ${permission === 'DENY' ? 'is denied' : 'is allowed'} ${operation} on ${resource} from ${host}`;
 }
 
-function wireFilter(filter: AclFilter) {
+export function aclFilterToWire(filter: AclFilter) {
   return {
     resourceTypeFilter: AclResource[filter.resourceType ?? 'ANY'],
     resourceNameFilter: filter.resourceName ?? null,
@@ -118,7 +128,7 @@ function wireFilter(filter: AclFilter) {
   };
 }
 
-function aclOf({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: WireAcl): Acl {
+export function aclOf({ resourceType, resourceName, patternType, principal, host, operation, permissionType }: WireAcl): Acl {
   return {
     resourceType: nameOf(AclResource, resourceType),
     resourceName,

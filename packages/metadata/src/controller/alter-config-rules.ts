@@ -4,7 +4,7 @@
  * `ControllerConfigurationValidator`, `ConfigAdminManager`).
  */
 
-import { dedupWindowKey, queueRevisionKey } from '@jackdaw/protocol';
+import { dedupWindowKey, queueRevisionKey, sourceProtectedKey } from '@jackdaw/protocol';
 import { acksOneModeKey } from '../config/acks-keys.ts';
 import { brokerConfigKeys } from '../config/broker-keys.ts';
 import { parseClientMetricsConfig } from '../config/client-metrics.ts';
@@ -19,6 +19,7 @@ import { isScheduleKey, unworkableScheduleProblem } from '../config/schedule-key
 import { isStoredStaticConfig } from '../config/remembered-keys.ts';
 import { staticMinIsrConfig } from '../config/static-min-isr.ts';
 import { topicConfigKeys } from '../config/topic-keys.ts';
+import { schemaOriginKey } from '../config/schema-origin.ts';
 import {
   validateClientMetricsConfig,
   validateGroupConfig,
@@ -27,7 +28,7 @@ import {
   validateTopicConfigs,
 } from '../config/validate.ts';
 import { validateBrokerConfigChange } from '../config/validate-broker.ts';
-import { supportsAcksOneMode, supportsUnsetMinIsr } from '../features.ts';
+import { supportsAcksOneMode, supportsCompleteMoves, supportsSchemaOrigin, supportsUnsetMinIsr } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
 import { describedOverrides } from '../mirrors/mirror-configs.ts';
@@ -92,6 +93,13 @@ export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<s
   if (overrides.has(acksOneModeKey) && !supportsAcksOneMode(image)) {
     const remedy = "Finish the upgrade with `jackdaw cluster features upgrade`, or set it in the brokers' config files.";
     return apiError('INVALID_CONFIG', `${acksOneModeKey} can be set on a topic only from jackdaw.version 8. ${remedy}`);
+  }
+  if (overrides.has(schemaOriginKey) && !supportsSchemaOrigin(image)) {
+    const remedy = 'Finish the upgrade with `jackdaw cluster features upgrade`.';
+    return apiError('INVALID_CONFIG', `${schemaOriginKey} can be set only from jackdaw.version 8. ${remedy}`);
+  }
+  if (overrides.has(sourceProtectedKey) && !supportsCompleteMoves(image)) {
+    return apiError('INVALID_CONFIG', `${sourceProtectedKey} can be set only from jackdaw.version 8.`);
   }
   const message = validateTopicConfigs(overrides);
   return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
@@ -253,6 +261,10 @@ function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | 
   if (overrides.size === 0) return checkUnused(image, resourceName);
   if ((overrides.get('bootstrap.servers') ?? '') === '') {
     return apiError('INVALID_CONFIG', `Mirror ${resourceName} requires bootstrap.servers, the address of the source cluster.`);
+  }
+  if (overrides.has('acl.sync.scope') && !supportsCompleteMoves(image)) {
+    const remedy = 'Finish the upgrade with `jackdaw cluster features upgrade`, or pass --acls to copy all ACLs.';
+    return apiError('INVALID_CONFIG', `Copying only the ACLs of the selected topics requires jackdaw.version 8. ${remedy}`);
   }
   return checkEach(overrides, validateMirrorConfig) ?? checkStoredSecrets(image, change);
 }
