@@ -383,6 +383,7 @@ export { createQueue, describeQueueSupport, type InspectedQueue, type QueueResou
 export { parseQueueOptions, toCount, toDurationMs, toFlag } from './queues/parse-options.ts';
 export { CancellationResults } from './queues/cancellation-results.ts';
 export { describeDependent, type TopicDependent } from './admin/topic-dependents.ts';
+export { dropScheduledRecords } from './queues/drop-scheduled.ts';
 export { companionsOf, topicsNamedBy, type Companions, type TopicCatalog } from './moves/companions.ts';
 export { unacceptedObstacles, type Obstacle } from './moves/obstacles.ts';
 export { topicParts, type ForEachTopicPart, type TopicPart } from './moves/topic-parts.ts';
@@ -403,7 +404,7 @@ export {
 export { jobStates, type JobAction, type JobPosition, type JobQuery, type QueueJob } from './queues/job-store.ts';
 export { searchedFinishedJobs } from './queues/queued-jobs.ts';
 export { declareQueue } from './queues/declare-queue.ts';
-export { updateQueue } from './queues/update-queue.ts';
+export { queueSettingsMaxAgeMs, updateQueue } from './queues/update-queue.ts';
 export { setQueuePaused } from './queues/pause-queue.ts';
 export { needsJackdaw, QueueError, throwWithHint } from './queues/queue-error.ts';
 export {
