@@ -15,7 +15,8 @@ test("a cut's time precedes the reading of every offset, so no earlier write is 
   const image = { brokers, topicsById: new Map(), clone: () => image };
   const broker = {
     ...systemPlatform,
-    clock: { ...systemPlatform.clock, wallMs: () => nowMs, monotonicMs: () => 0 },
+    clock: { ...systemPlatform.clock, monotonicMs: () => 0 },
+    stampNowMs: () => nowMs,
     image: () => image,
   };
   const peers: Pick<BackupPeers, 'cut' | 'confirmMetadata'> = {
