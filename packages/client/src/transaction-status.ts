@@ -83,10 +83,13 @@ export async function readStatusRanges(
   while (offset < to) {
     const params = { topic, from: [{ partition, offset }], isolationLevel: 'read_committed', maxBytes: maxFetchBytes } as const;
     const range = (await fetchBatches(cluster, params))[0] as FetchedRange;
-    // The outcome is unknown beyond the last stable offset, and for records that retention has deleted in the meantime.
-    if (range.kind === 'empty' || range.kind === 'outside') return [...ranges, { from: offset, to, status: 'unstable' }];
-    if (readLarge === undefined || !isBatchPrefix(range.bytes)) await addBatches(range);
-    else await readLarge({ topic, partition, bytes: range.bytes, fromOffset: offset, aborted: range.aborted ?? [] }, addBatches);
+    const fromOffset = offset;
+    if (range.kind !== 'empty' && range.kind !== 'outside') {
+      if (readLarge === undefined || !isBatchPrefix(range.bytes)) await addBatches(range);
+      else await readLarge({ topic, partition, bytes: range.bytes, fromOffset, aborted: range.aborted ?? [] }, addBatches);
+    }
+    // The outcome is unknown if the fetch has no whole batch, as at the last stable offset or after retention has deleted it.
+    if (offset === fromOffset) return [...ranges, { from: offset, to, status: 'unstable' }];
   }
   return ranges;
 }
