@@ -69,6 +69,23 @@ test('a target that allows everyone where no ACL applies counts as open', async 
   await expect(`create old --source ${source.bootstrapServers}`, 1, /^open-target: .*a topic that has no ACLs/m);
 });
 
+test('such a target also counts as open if the source hides its own setting', async (context) => {
+  const lenient = { config: { ...secured.config, 'allow.everyone.if.no.acl.found': 'true' } };
+  const { source, from, expect } = await migration(context, { config: { ...lenient.config, 'super.users': '' } }, lenient);
+  await createAcls(from, [allow('ANONYMOUS', 'DESCRIBE', 'CLUSTER:kafka-cluster')]);
+  await expect(`create old --source ${source.bootstrapServers}`, 1, /^open-target: .*a topic that has no ACLs/m);
+});
+
+test('a wildcard rule of the target is an obstacle, unless the source lets its user read the topics too', async (context) => {
+  const { source, from, to, expect } = await migration(context, secured, secured);
+  await source.createTopic('salaries');
+  await createAcls(to, [{ ...allow('bob', 'READ', 'TOPIC:x'), resourceName: '*' }, allow('prepared', 'READ', 'TOPIC:salaries')]);
+  const create = `create old --source ${source.bootstrapServers} --dry-run`;
+  await expect(create, 1, /^open-target: these rules would open copies.*User:bob/m);
+  await createAcls(from, [allow('bob', 'READ', 'TOPIC:salaries')]);
+  await expect(create, 0);
+});
+
 test('a new mirror follows the ACLs of its topics and groups until their promotion, and no others', async (context) => {
   const { source, target, from, to, expect, untilComplete } = await migration(context, secured, secured);
   for (const topic of ['orders', 'payments', 'unselected']) await source.createTopic(topic);

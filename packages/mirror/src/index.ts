@@ -5,6 +5,7 @@
  * The broker's half, which implements both interfaces, is `packages/broker/src/features/mirror`.
  */
 export { enableAuthorizer, unenforcedAcls } from './acl-copier.ts';
+export { covers } from './acl-plan.ts';
 export { addCompanions, readCatalog } from './topic-catalog.ts';
 export { Copier, type CopierOptions } from './copier.ts';
 export { connectTo, definitionOf, sourceOptions, type MirrorDefinition } from './definition.ts';

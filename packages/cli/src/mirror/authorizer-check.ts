@@ -1,10 +1,13 @@
 /**
  * Checks that this cluster would restrict access to a mirror's copies, as the source does.
  */
-import { describeConfigs, KafkaError, listAcls, UnsupportedError, type Cluster, type Obstacle } from '@jackdaw/client';
-import { enableAuthorizer, unenforcedAcls, type FindingCode } from '@jackdaw/mirror';
+import { abridged } from '@jackdaw/base';
+import { aclText, describeConfigs, KafkaError, listAcls, UnsupportedError } from '@jackdaw/client';
+import type { Acl, Cluster, Obstacle } from '@jackdaw/client';
+import { covers, enableAuthorizer, unenforcedAcls, type FindingCode } from '@jackdaw/mirror';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Output } from '../output/output.ts';
+import type { PreviewedTopic } from './preview.ts';
 
 export interface AccessCheck {
   /** Whether both clusters have an authorizer. */
@@ -17,18 +20,27 @@ const allowEveryoneKey = 'allow.everyone.if.no.acl.found';
 export async function checkAccess(
   source: Cluster,
   target: Cluster,
-  { copiesAcls }: { readonly copiesAcls: boolean },
+  { copiesAcls, topics }: { readonly copiesAcls: boolean; readonly topics: readonly PreviewedTopic[] },
 ): Promise<AccessCheck> {
   const sourceAuthorizer = await probeAuthorizer(source);
   if (sourceAuthorizer === 'none') return { isEnforcedByBoth: false, obstacles: [] };
   const obstacles: Obstacle<FindingCode>[] = [];
-  const isEnforcedByBoth = (await probeAuthorizer(target)) !== 'none';
+  const targetAuthorizer = await probeAuthorizer(target);
+  const isEnforcedByBoth = targetAuthorizer !== 'none';
   if (!isEnforcedByBoth) {
     const message = 'the source enforces ACLs, but this cluster has no authorizer, so any client could read the copies';
     obstacles.push({ code: 'open-target', message, remedy: enableAuthorizer });
-  } else if ((await allowsEveryone(target)) === true && (await allowsEveryone(source)) === false) {
-    const message = 'unlike the source, this cluster lets any client read a topic that has no ACLs';
+  } else if ((await allowsEveryone(target)) === true && (await allowsEveryone(source)) !== true) {
+    const message = 'this cluster lets any client read a topic that has no ACLs, and the source is not known to do so';
     obstacles.push({ code: 'open-target', message, remedy: `set ${allowEveryoneKey}=false on all brokers` });
+  }
+  if (targetAuthorizer === 'readable') {
+    const sourceRules = sourceAuthorizer === 'readable' ? await readRulesOf(source) : [];
+    const wider = widerRules(await readRulesOf(target), sourceRules, topics);
+    if (wider.length > 0) {
+      const message = `these rules would open copies to users who may not read the originals: ${abridged(wider.map(aclText))}`;
+      obstacles.push({ code: 'open-target', message, remedy: 'remove or narrow those rules' });
+    }
   }
   if (isEnforcedByBoth && copiesAcls && sourceAuthorizer === 'denied') {
     const message = "the mirror's user may not read the source's ACLs, and the mirror creates no topic without them";
@@ -36,6 +48,23 @@ export async function checkAccess(
     obstacles.push({ code: 'source-unreadable', message, remedy });
   }
   return { isEnforcedByBoth, obstacles };
+}
+
+async function readRulesOf(cluster: Cluster): Promise<Acl[]> {
+  const acls = await listAcls(cluster.probing(), { resourceType: 'TOPIC' });
+  return acls.filter(({ permission, operation }) => permission === 'ALLOW' && (operation === 'READ' || operation === 'ALL'));
+}
+
+/**
+ * Returns the target's wildcard and prefixed rules that cover a copy, unless the source lets the same user read the original. A
+ * rule that names a copy was made for it on purpose.
+ */
+function widerRules(targetRules: readonly Acl[], sourceRules: readonly Acl[], topics: readonly PreviewedTopic[]): Acl[] {
+  return targetRules.filter((rule) => {
+    if (rule.patternType === 'LITERAL' && rule.resourceName !== '*') return false;
+    const ofUser = sourceRules.filter(({ principal }) => principal === rule.principal || principal === 'User:*');
+    return topics.some(({ name, nameHere }) => covers(rule, nameHere) && !ofUser.some((other) => covers(other, name)));
+  });
 }
 
 /**

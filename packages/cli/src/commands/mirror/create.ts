@@ -70,10 +70,11 @@ export const command = defineCommand({
         if (companions.length > 0)
           context.out.note(`including the topics that belong with the selected ones: ${companions.join(', ')}`);
         const all = { ...named, included: [...named.included, ...companions] };
+        const previewed = companions.length === 0 ? first : await preview(source, target, { topics: all, groups, prefix });
         return {
           topics: all,
-          found: companions.length === 0 ? first : await preview(source, target, { topics: all, groups, prefix }),
-          access: await checkAccess(source, target, { copiesAcls: args.acls !== false }),
+          found: previewed,
+          access: await checkAccess(source, target, { copiesAcls: args.acls !== false, topics: previewed.topics }),
           obstacles: await checkSchemas(source, target, all, prefix),
         };
       },
