@@ -128,7 +128,7 @@ export const configRows: Rows = {
     await revoke(read);
   },
 
-  'Make a mirror copy ACLs, or change the source or prefix of such a mirror': async (tenants) => {
+  'Make a mirror copy ACLs, or change the source, prefix or ACL scope of such a mirror': async (tenants) => {
     const { ops, grant, revoke } = tenants;
     const syncing = { ...paused(tenants), 'acl.sync.enable': ' True' };
     assert.equal(await ops.alter(mirrorOf('acls'), syncing), denied);
@@ -139,6 +139,7 @@ export const configRows: Rows = {
     await revoke(alterCluster);
     assert.equal(await ops.alter(mirrorOf('acls'), { 'bootstrap.servers': tenants.cluster.broker(2).address }), denied);
     for (const prefix of ['pay', null]) assert.equal(await ops.alter(mirrorOf('acls'), { prefix }), denied);
+    assert.equal(await ops.alter(mirrorOf('acls'), { 'acl.sync.scope': 'selected' }), denied);
     assert.equal(await ops.alter(mirrorOf('acls'), { 'mirror.state': 'paused' }), 'NONE');
     assert.equal(await ops.alter(mirrorOf('acls'), { 'acl.sync.enable': null }), 'NONE');
   },
