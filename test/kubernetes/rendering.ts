@@ -204,7 +204,7 @@ test('the check before an upgrade rejects values that silently drop the clusterâ
     ).trim();
   };
   assert.match(await check(ssl), /requires logins/);
-  assert.match(await check(`${ssl}config: { authorizer.class.name: StandardAuthorizer }`), /requires logins/);
+  assert.match(await check(`${ssl}config: { ${acls} }`), /requires logins/);
   assert.match(await check(certificates), /enforces ACLs/);
   assert.match(await check('{}', 'CLIENT:PLAINTEXT'), /enforces ACLs/);
   const givenUp = `${ssl}config: { authorizer.class.name: "", jackdaw.anonymous.clients.allowed: true }`;
