@@ -86,7 +86,7 @@ test('a denial at the source names the missing ACL', async (context) => {
     /quotas.*the mirror's user needs DESCRIBE_CONFIGS on the source cluster/,
   ];
   await expect(
-    `create old --source ${source.bootstrapServers} --acls --quotas --accept source-unreadable`,
+    `create old --source ${source.bootstrapServers} --acls --quotas --accept source-unreadable,open-target`,
     0,
     /needs DESCRIBE_CONFIGS on it/,
   );
