@@ -21,6 +21,7 @@ import {
   listAcls,
   listGroups,
   Producer,
+  setPassword,
   ShareConsumer,
   type Acl,
   type Cluster,
@@ -57,7 +58,7 @@ const sourceSettings = {
 };
 const targetSettings = [
   'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-  'super.users=User:ANONYMOUS',
+  'super.users=User:ANONYMOUS;User:admin',
 ];
 
 const mail = ['first', 'second', 'still waiting'];
@@ -108,9 +109,11 @@ async function migrate(stage: Stage): Promise<void> {
   assert.equal(history?.entries[0]?.value, String(365 * dayMs));
   assert.deepEqual(await aclsOf(to), await aclsOf(from));
   await checkShareGroup(stage);
-  assert.match(await runCommand(stage, 'jackdaw schema get history-value -o json'), /"id": 7\b/);
+  await setPassword(to, 'admin', { password: 'secret', mechanisms: ['SCRAM-SHA-512'], iterations: 4096 });
+  const options = `--schema-registry http://admin:secret@${stage.registryAddress} -o json`;
+  assert.match(await runCommand(stage, `jackdaw schema get history-value ${options}`), /"id": 7\b/);
   writeFileSync(join(stage.directory, 'note.avsc'), '"int"');
-  assert.match(await runCommand(stage, 'jackdaw schema register notes-value note.avsc -o json'), /"id": 10000001\b/);
+  assert.match(await runCommand(stage, `jackdaw schema register notes-value note.avsc ${options}`), /"id": 10000001\b/);
   await Promise.all([words.run(to, stage.jackdawAddress, 'streams'), connect.run(to, stage.jackdawAddress)]);
   await Promise.all([words.expectExact(stage.jackdawAddress), connect.expectExact(to)]);
   assert.deepEqual(stage.jackdaw.crashes, []);

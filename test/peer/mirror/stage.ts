@@ -24,6 +24,7 @@ export interface Stage {
   readonly jackdawAddress: string;
   /** The address of a Jackdaw listener that requires SASL. */
   readonly loginAddress: string;
+  readonly registryAddress: string;
   readonly from: Cluster;
   readonly to: Cluster;
   /** The replication factor for topics at the source. */
@@ -91,7 +92,20 @@ export async function setStage(running: RunningSide[], options: StageOptions): P
   const replicationFactor = kafka.ports.length;
   await until('all brokers of Kafka', async () => (await from.fetchMetadata([])).brokers.length === replicationFactor);
   const loginAddress = `127.0.0.1:${loginPorts[0]}`;
-  return { kafka, jackdaw, kafkaAddress, jackdawAddress, loginAddress, from, to, replicationFactor, directory, running };
+  const registryAddress = `127.0.0.1:${registryPorts[0]}`;
+  return {
+    kafka,
+    jackdaw,
+    kafkaAddress,
+    jackdawAddress,
+    loginAddress,
+    registryAddress,
+    from,
+    to,
+    replicationFactor,
+    directory,
+    running,
+  };
 }
 
 export function stopWith(running: RunningSide[], stop: () => Promise<void>): void {
