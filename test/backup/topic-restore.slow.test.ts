@@ -16,10 +16,14 @@ import {
   type Acl,
 } from '@jackdaw/client';
 import { Worker } from '@jackdaw/queue';
+import { startCluster } from '@jackdaw/testing';
+import { untilCaughtUp } from '../mirror/commands.ts';
+import { mirror } from '../mirror/two-clusters.ts';
 import { callRegistry, everyPartConfig, setConfigs } from '../moves/every-part.ts';
 import { BackedUpCluster } from './backed-up-cluster.ts';
 
 const restore = 'restore --from store --key-file key';
+const withoutSuperUsers = { 'super.users': '', 'allow.everyone.if.no.acl.found': 'true' };
 const orders = { topic: 'orders', partition: 0 };
 
 function rule(permission: Acl['permission'], user: string, name: string): Acl {
@@ -38,12 +42,32 @@ test('without a chosen point, a restore fails if the topic was deleted since an 
   await cluster.jackdaw.createTopic('orders');
   await cluster.jackdaw.produce('orders', ['new', 'newer']);
   await cluster.nextPoint();
-  const refusal = await cluster.expect(`${restore} --topic orders --as copy`, 1, /EARLIER_POINT: topic orders was deleted after/);
-  const [, earlier, newest] = /--point (\d+) .* --point (\d+)/.exec(refusal) ?? assert.fail(refusal);
+  const output = await cluster.expect(`${restore} --topic orders --as copy`, 1, /EARLIER_POINT: topic orders was deleted after/);
+  const [, earlier, newest] = /--point (\d+) .* --point (\d+)/.exec(output) ?? assert.fail(output);
   await cluster.expect(`${restore} --topic orders --as copy --point ${earlier}`, 0);
   assert.deepEqual(await cluster.jackdaw.values('copy'), ['old']);
   await cluster.expect(`${restore} --topic orders --as second --point ${newest}`, 0, /2 record\(s\)/);
   await cluster.expect(`${restore} --topic orders --as third --at 14:05`, 2, /14:05 has no time zone/);
+});
+
+test('without a chosen point, a restore fails if all records were deleted since an earlier one, but not if some were', async (t) => {
+  const cluster = await BackedUpCluster.start(t, { topics: ['orders', 'unused'] });
+  await cluster.jackdaw.produce('orders', ['old', 'new']);
+  await cluster.nextPoint();
+  await cluster.expect('topic trim orders --before-offset 1 --yes', 0);
+  await cluster.nextPoint();
+  await cluster.expect(`${restore} --topic orders --as trimmed`, 0, /1 record\(s\)/);
+  await cluster.expect('topic trim orders --all --yes', 0);
+  await cluster.nextPoint();
+  const output = await cluster.expect(
+    `${restore} --topic orders --as copy`,
+    1,
+    /EARLIER_POINT: topic orders is empty in the newest/,
+  );
+  const [, earlier] = /--point (\d+)/.exec(output) ?? assert.fail(output);
+  await cluster.expect(`${restore} --topic orders --as copy --point ${earlier}`, 0);
+  assert.deepEqual(await cluster.jackdaw.values('copy'), ['new']);
+  await cluster.expect(`${restore} --topic unused --as other`, 0, /0 record\(s\)/);
 });
 
 test("a copy gets its original's DENY rules, and is refused if another rule opens it further", async (t) => {
@@ -100,6 +124,29 @@ test('one run lists all obstacles and changes nothing, and --accept goes ahead d
   assert.equal(await findTopic(client, 'orders'), null);
   await cluster.expect(`${command} --accept ${codes}`, 0, /topic orders is restored/);
   await worker.close();
+});
+
+test('a restore that may not read the schemas lists that as an obstacle', async (t) => {
+  const cluster = await BackedUpCluster.start(t, { topics: ['orders'], config: { ...everyPartConfig, ...withoutSuperUsers } });
+  await callRegistry(cluster.jackdaw, 'POST', '/subjects/orders-value/versions', { schema: '"int"' });
+  const command = `${restore} --point ${await cluster.nextPoint()} --topic orders --as copy`;
+  await createAcls(cluster.client, [rule('DENY', 'ANONYMOUS', '_schemas')]);
+  await cluster.expect(command, 1, /^schemas-unchecked: [^]*nothing was restored/m);
+  await cluster.expect(`${command} --accept schemas-unchecked`, 0, /topic copy is restored/);
+});
+
+test("a mirror's copy of a schedule topic is not restored under its name, because the source delivers its records", async (t) => {
+  const source = await startCluster({ topics: ['orders'] });
+  t.after(() => source.stop());
+  await source.createTopic('later', { partitions: 1, configs: { 'jackdaw.schedule.enable': 'true' } });
+  const cluster = await BackedUpCluster.start(t);
+  await mirror(cluster.client, { 'bootstrap.servers': source.bootstrapServers });
+  await untilCaughtUp(cluster.client, 2);
+  const command = `${restore} --point ${await cluster.nextPoint()} --topic later`;
+  await cluster.expect('mirror pause old', 0);
+  await cluster.expect('topic delete later --yes', 0);
+  await cluster.expect(command, 1, /^was-mirrored: [^]*nothing was restored/m);
+  await cluster.expect(`${command} --as copy`, 0);
 });
 
 test("a copy is decoded with its original's schemas", async (t) => {

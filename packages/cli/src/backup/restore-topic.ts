@@ -54,7 +54,7 @@ export function restoreTopic(topicName: string, args: TopicRestoreArgs, context:
 
   const restore = async (point: OpenPoint): Promise<ExitCode> => {
     const isPointChosen = args.at !== undefined || args.point !== undefined;
-    if (!isPointChosen) await expectNoEarlierLoss(out, point, [topicName]);
+    if (!isPointChosen && point.image.topicByName(topicName) === null) await expectNoEarlierLoss(out, point, [topicName]);
     const topics: RestorePlan['topics'] = [planTopic(point, topicOf(point, topicName), name)];
     const cluster = await connect();
     await cluster.fetchMetadata([]);
@@ -79,8 +79,8 @@ export function restoreTopic(topicName: string, args: TopicRestoreArgs, context:
       failures: [],
     };
     for (const planPart of Object.values(partPlanners)) await planPart(plan);
-    const companions = topics.slice(1).map((topic) => topic.name);
-    if (!isPointChosen && companions.length > 0) await expectNoEarlierLoss(out, point, companions);
+    const originalNames = originals().map((topic) => topic.name);
+    if (!isPointChosen) await expectNoEarlierLoss(out, point, originalNames);
     const validated = await validate(plan);
     expectNoObstacles(out, plan.obstacles, accepted, { code: 'RESTORE_REFUSED', message: 'nothing was restored' });
 

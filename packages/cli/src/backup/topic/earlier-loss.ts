@@ -19,14 +19,22 @@ export async function expectNoEarlierLoss(out: Output, newest: OpenPoint, topics
       hint,
     });
   }
-  const problem =
-    loss.kind === 'deleted'
-      ? `topic ${loss.topic} was deleted after ${earlier}, and the newest point has a new topic of that name`
-      : `${loss.topic}-${loss.partition} lost records after ${earlier}: its end offset fell from ` +
-        `${loss.endOffset} to ${loss.laterEndOffset}`;
-  throw new CommandError('EARLIER_POINT', `${problem}. Nothing was restored`, {
+  throw new CommandError('EARLIER_POINT', `${lossText(loss, earlier)}. Nothing was restored`, {
     hint: `pass --point ${sequence} for the records from before that, or --point ${newest.header.sequence} for the newest point`,
   });
+}
+
+function lossText(loss: EarlierLoss, earlier: string): string {
+  switch (loss.kind) {
+    case 'deleted':
+      return `topic ${loss.topic} was deleted after ${earlier}, and the newest point has a new topic of that name`;
+    case 'emptied':
+      return `topic ${loss.topic} is empty in the newest point, and last had records in ${earlier}`;
+    case 'truncated': {
+      const fall = `its end offset fell from ${loss.endOffset} to ${loss.laterEndOffset}`;
+      return `${loss.topic}-${loss.partition} lost records after ${earlier}: ${fall}`;
+    }
+  }
 }
 
 async function findLoss(out: Output, newest: OpenPoint, topics: readonly string[]): Promise<EarlierLoss | null> {

@@ -1,13 +1,15 @@
 /** Searches the points before a restore point for records of a topic that it lacks, because they were lost in between. */
 import type { Offset } from '@jackdaw/base';
 import { isBackupError, type BackupError } from '../points/backup-error.ts';
-import { endOffsetOf, partitionKeyOf } from '../points/catalog.ts';
+import { endOffsetOf, partitionKeyOf, type PartitionBackup } from '../points/catalog.ts';
 import type { PointHeader, RestorePoint } from '../points/point-format.ts';
 import type { OpenPoint } from './find-point.ts';
 
 /** `point` is the last one before the loss. */
 export type EarlierLoss = { readonly topic: string; readonly point: PointHeader } & (
   | { readonly kind: 'deleted' }
+  /** None of the topics has a record left, as after `topic trim --all`. */
+  | { readonly kind: 'emptied' }
   /** A partition's end offset has fallen, as after an unclean election or the loss of its only disk. */
   | { readonly kind: 'truncated'; readonly partition: number; readonly endOffset: Offset; readonly laterEndOffset: Offset }
 );
@@ -34,6 +36,7 @@ export async function findEarlierLoss(
   // A topic id never changes its name, so a point's metadata is needed only if it has an id that later points lack.
   const namesById = new Map(Array.from(point.image.topicsById, ([id, { name }]) => [id, name]));
   const laterEndOffsets = new Map(point.partitions.map((backup) => [partitionKeyOf(backup), endOffsetOf(backup)]));
+  const isEmpty = point.partitions.every((backup) => !hasRecords(backup) || !topicNames.has(namesById.get(backup.topicId) ?? ''));
   const lossIn = (earlier: RestorePoint): EarlierLoss | null => {
     if (earlier.partitions.some(({ topicId }) => !namesById.has(topicId))) {
       for (const [id, { name }] of point.openImageOf(earlier).topicsById) namesById.set(id, name);
@@ -47,6 +50,7 @@ export async function findEarlierLoss(
         return { kind: 'truncated', topic, point: earlier.header, partition: backup.partition, endOffset, laterEndOffset };
       }
       laterEndOffsets.set(partitionKeyOf(backup), endOffset);
+      if (isEmpty && hasRecords(backup)) return { kind: 'emptied', topic, point: earlier.header };
     }
     return null;
   };
@@ -67,4 +71,8 @@ export async function findEarlierLoss(
     }
   }
   return null;
+}
+
+function hasRecords(backup: PartitionBackup): boolean {
+  return endOffsetOf(backup) > backup.startOffset;
 }
