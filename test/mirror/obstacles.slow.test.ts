@@ -14,6 +14,7 @@ import {
 } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
 import { mirrorStatus } from '@jackdaw/mirror';
+import { Queue } from '@jackdaw/queue';
 import { allow } from '../security/tenants.ts';
 import { migration, setConfigs } from './commands.ts';
 import { mirror, recordsOf } from './two-clusters.ts';
@@ -123,11 +124,36 @@ test("a share group's configs are followed until its topic and its dead-letter t
   assert.equal((await groupConfigsOf(to, 'workers'))[0], `${deadLetters}=`);
 });
 
-test("a share group's configs that the mirror may not read are an obstacle, but a classic group's are not", async (context) => {
+test('groups without offsets and classic groups keep their configs, but the group of another queue stays behind', async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(context);
+  for (const topic of ['orders', 'payments']) await source.createTopic(topic, { partitions: 1 });
+  const queue = new Queue('mail', { brokers: source.bootstrapServers });
+  await queue.create();
+  await queue.close();
+  await commitOffsets(from, 'billing', { offsets: [{ ...orders, offset: 0 }] });
+  const reset = 'share.auto.offset.reset';
+  await setConfigs(from, 'group', 'billing', { 'consumer.session.timeout.ms': '50000' });
+  await setConfigs(from, 'group', 'workers', { [reset]: 'earliest' });
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: 'orders,payments' });
+  await untilComplete();
+  await expect('promote old orders', 0);
+  assert.deepEqual(await groupConfigsOf(to, 'workers'), [`${reset}=earliest`]);
+  assert.deepEqual(await groupConfigsOf(to, 'billing'), ['consumer.session.timeout.ms=50000']);
+
+  await setConfigs(to, 'group', 'workers', { [reset]: 'latest' });
+  await setConfigs(from, 'group', 'late', { [reset]: 'earliest' });
+  await expect('promote old', 0, /group workers has configs that differ here/);
+  assert.deepEqual(await groupConfigsOf(to, 'workers'), [`${reset}=latest`]);
+  assert.deepEqual(await groupConfigsOf(to, 'late'), [`${reset}=earliest`]);
+  assert.deepEqual(await groupConfigsOf(to, 'mail'), []);
+});
+
+test("a share group's configs that the mirror may not read are an obstacle, but a group without configs is not", async (context) => {
   const { source, from, to, expect } = await migration(context, open);
   await source.createTopic('orders', { partitions: 1 });
   await commitOffsets(from, 'billing', { offsets: [{ ...orders, offset: 0 }] });
   await alterShareOffsets(from, 'workers', [{ ...orders, offset: 0 }]);
+  await setConfigs(from, 'group', 'workers', { 'share.auto.offset.reset': 'earliest' });
   await createAcls(from, [allow('ANONYMOUS', 'DESCRIBE', 'GROUP:billing'), allow('ANONYMOUS', 'DESCRIBE', 'GROUP:workers')]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await untilProblem(to, /configs of group workers/);

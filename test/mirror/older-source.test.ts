@@ -7,12 +7,15 @@ import {
   commitOffsets,
   createTopics,
   deleteTopics,
+  describeConfigs,
   describeMirrors,
   fetchOffsets,
   TransactionalProducer,
 } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
-import { asKafka11, atLevel5 } from './older-source.ts';
+import { verifyMirror } from '@jackdaw/mirror';
+import { setConfigs } from './commands.ts';
+import { asKafka11, atLevel5, withoutConfigListing } from './older-source.ts';
 import { endOf, isCopied, mirror, mirroredPartitions, mirroredTopics, promote, recordsOf, twoClusters } from './two-clusters.ts';
 
 test('records, transactions, configs and groups are mirrored from Kafka 1.1', async (context) => {
@@ -69,4 +72,16 @@ test('a mirror copies nothing from a Jackdaw cluster below level 7, and says how
   const remedy = /has jackdaw\.version 5, .* raise it with `jackdaw cluster features upgrade`/;
   await retryUntil('the reason', async () => remedy.test(JSON.stringify(await describeMirrors(to))));
   assert.deepEqual(await mirroredTopics(to), []);
+});
+
+test('a group that is selected by name keeps its configs if the source cannot list the groups that have any', async (context) => {
+  const { source, from, to } = await twoClusters(context);
+  await createTopics(from, [{ name: 'orders', partitions: 1 }]);
+  await setConfigs(from, 'group', 'workers', { 'share.auto.offset.reset': 'earliest' });
+  await mirror(to, { 'bootstrap.servers': await withoutConfigListing(context, source.bootstrapServers), groups: 'workers,*' });
+  await retryUntil('the config', async () => {
+    const [group] = await describeConfigs(to, [{ type: 'group', name: 'workers' }], { keys: ['share.auto.offset.reset'] });
+    return group?.entries[0]?.value === 'earliest';
+  });
+  await retryUntil('a complete mirror', async () => (await verifyMirror(to, 'old', { timeoutMs: 10_000 })).isComplete);
 });

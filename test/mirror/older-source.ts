@@ -18,6 +18,12 @@ const newestVersions = new Map<number, number>([
   [ApiKey.DescribeConfigs, 1],
 ]);
 
+interface Release {
+  readonly newestOf: (apiKey: number) => number;
+  /** The `jackdaw.version` to report instead of the real one. */
+  readonly level?: number;
+}
+
 interface RequestHeader {
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -26,15 +32,20 @@ interface RequestHeader {
 
 /** Starts a proxy for the broker at `address` that behaves like Kafka 1.1, and returns the proxy's address. */
 export function asKafka11(context: TestContext, address: string): Promise<string> {
-  return startProxy(context, address, (apiKey) => newestVersions.get(apiKey) ?? -1);
+  return startProxy(context, address, { newestOf: (apiKey) => newestVersions.get(apiKey) ?? -1 });
+}
+
+/** Starts a proxy that can list the configs of only client metrics, like Kafka 4.0, and returns its address. */
+export function withoutConfigListing(context: TestContext, address: string): Promise<string> {
+  return startProxy(context, address, { newestOf: (apiKey) => (apiKey === ApiKey.ListConfigResources ? 0 : Infinity) });
 }
 
 /** Starts a proxy that reports `jackdaw.version` 5, and returns its address. */
 export function atLevel5(context: TestContext, address: string): Promise<string> {
-  return startProxy(context, address, () => Infinity);
+  return startProxy(context, address, { newestOf: () => Infinity, level: 5 });
 }
 
-async function startProxy(context: TestContext, address: string, newestOf: (apiKey: number) => number): Promise<string> {
+async function startProxy(context: TestContext, address: string, release: Release): Promise<string> {
   const sockets = new Set<Socket>();
   const server = createServer((client) => {
     const broker = connect(Number(address.split(':').at(-1)), '127.0.0.1');
@@ -51,7 +62,7 @@ async function startProxy(context: TestContext, address: string, newestOf: (apiK
         apiVersion: frame.readInt16BE(6),
         correlationId: frame.readInt32BE(8),
       };
-      const newest = newestOf(requestHeader.apiKey);
+      const newest = release.newestOf(requestHeader.apiKey);
       inFlight.set(requestHeader.correlationId, requestHeader);
       if (requestHeader.apiVersion <= newest) broker.write(frame);
       else if (requestHeader.apiKey === ApiKey.ApiVersions)
@@ -62,7 +73,7 @@ async function startProxy(context: TestContext, address: string, newestOf: (apiK
     onFrames(broker, (frame) => {
       const requestHeader = inFlight.get(frame.readInt32BE(4));
       inFlight.delete(frame.readInt32BE(4));
-      client.write(requestHeader === undefined ? frame : asOlder(frame, requestHeader, port, newestOf));
+      client.write(requestHeader === undefined ? frame : asOlder(frame, requestHeader, port, release));
     });
   });
   server.listen(0, '127.0.0.1');
@@ -96,7 +107,7 @@ function unsupportedVersionResponse(correlationId: number, newest: number): Buff
 }
 
 /** Rewrites a response so that clients keep connecting to the proxy and see no newer API versions. */
-function asOlder(frame: Buffer, header: RequestHeader, port: number, newestOf: (apiKey: number) => number): Buffer {
+function asOlder(frame: Buffer, header: RequestHeader, port: number, { newestOf, level }: Release): Buffer {
   const reader = new Reader(frame.subarray(4));
   readResponseHeader(reader, header.apiKey, header.apiVersion);
   if (header.apiKey === ApiKey.Metadata) {
@@ -112,7 +123,7 @@ function asOlder(frame: Buffer, header: RequestHeader, port: number, newestOf: (
     const newest = newestOf(range.apiKey);
     return newest < 0 ? [] : [{ ...range, maxVersion: Math.min(range.maxVersion, newest) }];
   });
-  // The responses of Kafka 1.1 have no field for features.
-  const finalizedFeatures = [{ name: 'jackdaw.version', minVersionLevel: 5, maxVersionLevel: 5 }];
+  const finalizedFeatures =
+    level === undefined ? body.finalizedFeatures : [{ name: 'jackdaw.version', minVersionLevel: level, maxVersionLevel: level }];
   return Buffer.concat(encodeResponseFrame({ schema, header, body: { ...body, apiKeys, finalizedFeatures } }));
 }

@@ -161,6 +161,7 @@ test('the dry run shows sizes, groups and unreadable topics, and alter replaces 
   );
   await createAcls(from, [
     allow('mirror', 'DESCRIBE', 'CLUSTER:kafka-cluster'),
+    allow('mirror', 'DESCRIBE_CONFIGS', 'CLUSTER:kafka-cluster'),
     allow('mirror', 'DESCRIBE', 'TOPIC:__consumer_offsets'),
   ]);
   await expect(

@@ -119,13 +119,16 @@ test('verify finds the topics and groups that the source hides, or says that it 
   await expect('verify old', 1, /selected groups that it hides.*\n.*on its topic __consumer_offsets/);
 
   await createAcls(from, [allow('mirror', 'DESCRIBE', 'TOPIC:__consumer_offsets')]);
+  await expect('verify old', 1, /selected groups that it hides.*\n.*DESCRIBE_CONFIGS on the source cluster/);
+
+  await createAcls(from, [allow('mirror', 'DESCRIBE_CONFIGS', 'CLUSTER:kafka-cluster')]);
   await retryUntil('the new ACL', async () => (await findings()).every(({ code }) => code !== 'hidden'));
   await expect(
     'verify old',
     1,
     /^difference: topic secret is selected, but has no copy: the mirror's user may not describe it/m,
     /^unknown: cannot read the offsets of group billing at the source/m,
-    /^warning: the source has 4 ACL\(s\) that the mirror does not select/m,
+    /^warning: the source has 5 ACL\(s\) that the mirror does not select/m,
   );
   await expect('promote old', 1, /nothing was promoted/);
   await expect('alter old --exclude secret --exclude-group billing', 0);

@@ -41,6 +41,8 @@ export interface CallOptions {
   readonly timeoutMs?: number;
   /** Caps the API version, even if both sides support a newer one. */
   readonly maxVersion?: number;
+  /** The oldest API version that can express the request. With an older broker, the call fails with UnsupportedError. */
+  readonly minVersion?: number;
   /**
    * Called with the response's size as soon as that is known. If it returns false, the response is neither buffered nor decoded,
    * and the call rejects with ResponseDiscardedError. The connection stays open.
@@ -206,7 +208,7 @@ export class Connection {
 
   /** Sends a request and waits for its response. */
   async call<Draft, Body>(api: Api<Draft, Body>, draft: Draft, options: CallOptions = {}): Promise<Body> {
-    const version = this.#expectVersion(api, options.maxVersion);
+    const version = this.#expectVersion(api, options);
     const { timeoutMs = this.#options.requestTimeoutMs, admit, isProbe } = options;
     const frame = await this.#exchange(api, version, { draft, timeoutMs, admit, isProbe });
     return decodeResponse(api, version, frame);
@@ -214,7 +216,7 @@ export class Connection {
 
   /** Sends a request that has no response (Produce with acks=0). */
   sendOnly<Draft>(api: Api<Draft, unknown>, draft: Draft, options: CallOptions = {}): void {
-    this.#write(api, this.#expectVersion(api, options.maxVersion), draft);
+    this.#write(api, this.#expectVersion(api, options), draft);
   }
 
   /** Closes the socket once all in-flight requests have completed. */
@@ -234,9 +236,9 @@ export class Connection {
     this.#end(error);
   }
 
-  #expectVersion(api: AnyApi, maxVersion: number | undefined): number {
+  #expectVersion(api: AnyApi, { minVersion = 0, maxVersion }: CallOptions): number {
     const version = this.versionFor(api, maxVersion);
-    if (version !== undefined) return version;
+    if (version !== undefined && version >= minVersion) return version;
     const offered = this.#versions.get(apiKeyOf(api));
     const range = offered === undefined ? 'does not support it' : `supports versions ${offered.min} to ${offered.max}`;
     throw new UnsupportedError(`${apiNameOf(api)}: the broker at ${this.address} ${range}`);

@@ -76,8 +76,11 @@ function checkCoverage(section: keyof typeof sections, listing: MirrorSourceList
   const findings: Finding[] = [];
   if (!listing.isExhaustive) {
     const message = `the source may have selected ${plural} that it hides from the mirror's user; they cannot be ruled out`;
-    const resources = `the source cluster${section === 'groups' ? ' and on its topic __consumer_offsets' : ''}`;
-    const remedy = `grant that user DESCRIBE on ${resources}, or select the ${plural} by their full names`;
+    const rights =
+      section === 'groups'
+        ? 'DESCRIBE and DESCRIBE_CONFIGS on the source cluster, and DESCRIBE on its topic __consumer_offsets'
+        : 'DESCRIBE on the source cluster';
+    const remedy = `grant that user ${rights}, or select the ${plural} by their full names`;
     findings.push({ severity: 'unknown', code: 'hidden', resource: '', message, remedy, resolvedBy: 'operator' });
   }
   if (listing.unselectedCount > 0) {

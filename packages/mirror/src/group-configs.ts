@@ -3,12 +3,13 @@
  * queue would skip its waiting jobs.
  */
 import { describeConfigs, KafkaError, type Cluster } from '@jackdaw/client';
-import { deadLetterTopicKey, ErrorCode, queueNames, queueRevisionKey } from '@jackdaw/protocol';
+import { deadLetterTopicKey, ErrorCode, queueNames, queueRevisionKey, queueRoleKey } from '@jackdaw/protocol';
 import type { MirrorDefinition } from './definition.ts';
 import type { SelectedGroup } from './group-listing.ts';
 import { isExcluded } from './names.ts';
 import type { Problems } from './problems.ts';
 import type { TargetCluster } from './target.ts';
+import { readCatalog } from './topic-catalog.ts';
 import { settingChanges } from './topic-settings.ts';
 
 interface GroupContext {
@@ -26,9 +27,8 @@ const shareKeys = /^(share|errors)\./;
  */
 export async function syncGroupConfigs(context: GroupContext, group: SelectedGroup, copiedKeys: Set<string>): Promise<void> {
   const { source, target, definition, problems } = context;
-  const { groupId, type } = group;
-  // No config applies to a classic group, and a source that does not report group types has no other groups.
-  if (type === '' || type === 'classic') return;
+  const { groupId } = group;
+  if (!group.mayHaveConfigs && copiedKeys.size === 0) return;
   const what = `cannot copy the configs of group ${groupId}`;
   await problems.attempt('group-config', groupId, what, async () => {
     const desired = await sourceOverrides(source, groupId);
@@ -52,6 +52,15 @@ export async function syncGroupConfigs(context: GroupContext, group: SelectedGro
       }
     }
   });
+}
+
+/**
+ * Whether a group without offsets has configs that the mirror must copy. No topic is known to belong to such a group, so it moves
+ * with every selection of topics, unless it is the group of a queue.
+ */
+export async function isPreparedGroup(source: Cluster, { groupId, mayHaveConfigs }: SelectedGroup): Promise<boolean> {
+  if (!mayHaveConfigs) return false;
+  return (await readCatalog(source, [groupId])).get(groupId)?.get(queueRoleKey) !== 'jobs';
 }
 
 /** Copies the configs of a queue's group, even before its first worker has created the group. */

@@ -4,9 +4,19 @@
  * ListGroups succeeds on every live broker even if a partition of `__consumer_offsets` has no leader, and silently omits that
  * partition's groups. The same happens to a partition whose leader changes between two brokers' responses. The topic's metadata
  * is therefore read before and after the listing.
+ *
+ * A group can have configs before its first member joins. ListGroups omits such a group, so the groups' configs are listed too.
  */
 import { abridged } from '@jackdaw/base';
-import { listGroups, type Cluster, type GroupFilter, type PartitionMetadata } from '@jackdaw/client';
+import {
+  KafkaError,
+  listConfigResources,
+  listGroups,
+  UnsupportedError,
+  type Cluster,
+  type GroupFilter,
+  type PartitionMetadata,
+} from '@jackdaw/client';
 import { ErrorCode, queueNames } from '@jackdaw/protocol';
 import type { MirrorDefinition } from './definition.ts';
 import { isSelected, type Selection } from './names.ts';
@@ -18,9 +28,10 @@ export interface SelectedGroup {
   /** Empty if the source does not report group types, or did not list the group. */
   readonly type: string;
   readonly hasMembers: boolean;
+  readonly mayHaveConfigs: boolean;
 }
 
-/** `unchecked` means that the mirror's user may not describe `__consumer_offsets`. */
+/** `unchecked` means that the mirror's user may not describe `__consumer_offsets`, or list the groups that have configs. */
 export type Coverage = { readonly kind: 'complete' | 'unchecked' } | { readonly kind: 'incomplete'; readonly reason: string };
 
 export interface GroupListing {
@@ -34,6 +45,8 @@ export interface GroupListing {
 
 const offsetsTopic = '__consumer_offsets';
 const maxAttempts = 3;
+/** The state that Kafka reports for a group that does not exist. */
+const unlisted = 'Dead';
 
 /** Returns the groups whose offsets the mirror copies. A queue's group is among them unless it is excluded. */
 export function groupSelectionOf({ name, groups, prefix }: MirrorDefinition, target: TargetCluster): Selection {
@@ -51,14 +64,35 @@ export async function listSelectedGroups(source: Cluster, selection: Selection, 
     const hasMoved = leadersOf(before) !== leadersOf(after);
     if (hasMoved && attempt < maxAttempts) continue;
     const groups = new Map<string, SelectedGroup>();
-    for (const groupId of literalNames(selection)) groups.set(groupId, { groupId, type: '', hasMembers: false });
-    for (const { groupId, type, state } of listed) groups.set(groupId, { groupId, type, hasMembers: hasMembers(state) });
+    const configured = await configuredGroups(source);
+    const add = (groupId: string, type: string, state: string): void => {
+      // Without a listing, skip the classic groups, to which no config applies. A source that reports no types has only those.
+      const isGuessed = state === unlisted || (type !== '' && type !== 'classic');
+      const mayHaveConfigs = typeof configured === 'string' ? isGuessed : configured.has(groupId);
+      groups.set(groupId, { groupId, type, hasMembers: hasMembers(state), mayHaveConfigs });
+    };
+    for (const groupId of [...literalNames(selection), ...(typeof configured === 'string' ? [] : configured)])
+      add(groupId, '', unlisted);
+    for (const { groupId, type, state } of listed) add(groupId, type, state);
+    const coverage = coverageOf(after, hasMoved);
+    const mayHideConfigs = configured === 'denied' && hasWildcard(selection);
     return {
       groups: [...groups.values()].filter(({ groupId }) => isSelected(groupId, selection)),
       types: new Map(Array.from(groups, ([groupId, { type }]) => [groupId, type])),
       unselectedCount: listed.filter(({ groupId }) => !isSelected(groupId, selection)).length,
-      coverage: coverageOf(after, hasMoved),
+      coverage: coverage.kind === 'complete' && mayHideConfigs ? { kind: 'unchecked' } : coverage,
     };
+  }
+}
+
+/** Returns the ids of the groups that have configs. Kafka can list them from 4.1 on. */
+async function configuredGroups(source: Cluster): Promise<ReadonlySet<string> | 'denied' | 'unsupported'> {
+  try {
+    return new Set(await listConfigResources(source, 'group'));
+  } catch (error) {
+    if (error instanceof UnsupportedError) return 'unsupported';
+    if (error instanceof KafkaError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return 'denied';
+    throw error;
   }
 }
 

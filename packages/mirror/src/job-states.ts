@@ -1,5 +1,5 @@
 /**
- * Copies which of a queue's jobs have finished, as the last step before its promotion. The start offset is not enough, because
+ * Copies the states of a queue's jobs, as the last step before its promotion. The start offset is not enough, because
  * one job in its backoff holds it back while any number of later jobs complete, die or are removed.
  */
 import { apis, KafkaError, mergeRanges, type Cluster, type OffsetRange } from '@jackdaw/client';

@@ -14,11 +14,11 @@ import {
   type MirrorPartitionStatus,
 } from '@jackdaw/client';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
-import { syncGroupConfigs } from './group-configs.ts';
+import { isPreparedGroup, syncGroupConfigs } from './group-configs.ts';
 import { groupSelectionOf, listSelectedGroups, type SelectedGroup } from './group-listing.ts';
 import { isSelected } from './names.ts';
 import { mustClearStartOffset, offsetToCommit, type CopiedOffset } from './offset-choice.ts';
-import { expectStableOffsets, groupOffsets } from './source-groups.ts';
+import { expectStableOffsets, groupOffsets, orNoneIfMissing } from './source-groups.ts';
 import { findStreamsProblems } from './streams-problems.ts';
 import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
 import { metadataPages, type SyncContext } from './topic-sync.ts';
@@ -59,6 +59,7 @@ interface GroupHistory {
   /** The offsets that were last copied for the group, keyed by the `partitionKey` of the local partition. */
   readonly copied: Map<string, CopiedOffset>;
   readonly copiedConfigKeys: Set<string>;
+  hasOffsets: boolean;
   renewedMs: number;
 }
 
@@ -100,13 +101,11 @@ export class OffsetCopier {
     let failures = 0;
     for (const group of groups) {
       if (signal.aborted) return;
-      const { groupId, type } = group;
+      const { groupId } = group;
       try {
         await this.#copyGroup(round, group);
       } catch (error) {
         rethrowIfAssertion(error);
-        // A group that is selected by name need not exist.
-        if (error instanceof KafkaError && error.code === ErrorCode.GROUP_ID_NOT_FOUND && type === '') continue;
         const mayPass = isRetriable(error) || error instanceof TimeoutError;
         if (mayPass && (isLast || ++failures === maxFailures)) throw error;
         problems.add('group', groupId, `cannot copy the offsets of group ${groupId}: ${errorMessageOf(error)}`);
@@ -116,7 +115,7 @@ export class OffsetCopier {
       topics: sourceTopics,
       groups: types,
       isGroupSelected: (groupId) => isSelected(groupId, definition.groups),
-      hasCopiedOffsets: (groupId) => this.#groups.has(groupId),
+      hasCopiedOffsets: (groupId) => this.#groups.get(groupId)?.hasOffsets === true,
       localNameOf: (name) => {
         const localName = definition.prefix + name;
         return isSelected(name, definition.topics) || target.topic(localName)?.copy?.mirror === definition.name
@@ -136,19 +135,18 @@ export class OffsetCopier {
   async #copyGroup(round: Round, selected: SelectedGroup): Promise<void> {
     const { source, target, progress, isLast, signal } = round;
     const group = { groupId: selected.groupId, isShare: selected.type === 'share' };
-    if (isLast && !group.isShare) await expectStableOffsets(source, group.groupId, round.copies);
-    const allOffsets = await sourceOffsets(source, group);
+    const allOffsets = await orNoneIfMissing(selected, async () => {
+      if (isLast && !group.isShare) await expectStableOffsets(source, group.groupId, round.copies);
+      return sourceOffsets(source, group);
+    });
+    if (allOffsets.length === 0) return this.#copyPreparedGroup(round, selected);
     const offsets = allOffsets.flatMap((offset) =>
       (round.copies.get(offset.topic) ?? []).map(({ name }) => ({ ...offset, topic: name })),
     );
     if (offsets.length === 0) return;
     const nowMs = this.#clock.monotonicMs();
-    const history = this.#groups.get(group.groupId) ?? {
-      copied: new Map<string, CopiedOffset>(),
-      copiedConfigKeys: new Set<string>(),
-      renewedMs: -Infinity,
-    };
-    this.#groups.set(group.groupId, history);
+    const history = this.#historyOf(group.groupId);
+    history.hasOffsets = true;
     // A group that reads a promoted topic is configured in this cluster. A queue's configs are copied with its topic.
     const hasMoved = allOffsets.some(({ topic }) => round.promoted.has(topic));
     if (!hasMoved && !target.isQueue(group.groupId)) await syncGroupConfigs(round, selected, history.copiedConfigKeys);
@@ -203,6 +201,25 @@ export class OffsetCopier {
     }
     for (const [key, offset] of copied) history.copied.set(key, offset);
     if (mustRenew) history.renewedMs = nowMs;
+  }
+
+  /** Copies the configs of a group that has no offsets yet. */
+  async #copyPreparedGroup(round: Round, group: SelectedGroup): Promise<void> {
+    const { source, target, promoted } = round;
+    const wasCopied = (this.#groups.get(group.groupId)?.copiedConfigKeys.size ?? 0) > 0;
+    // After the first promotion, the group may be running in this cluster, so its configs are no longer overwritten.
+    if (promoted.size > 0 && (wasCopied || target.groupSettings(group.groupId).size > 0)) return;
+    if (target.isQueue(group.groupId) || !(wasCopied || (await isPreparedGroup(source, group)))) return;
+    await syncGroupConfigs(round, group, this.#historyOf(group.groupId).copiedConfigKeys);
+  }
+
+  #historyOf(groupId: string): GroupHistory {
+    return this.#groups.getOrInsertComputed(groupId, () => ({
+      copied: new Map(),
+      copiedConfigKeys: new Set(),
+      hasOffsets: false,
+      renewedMs: -Infinity,
+    }));
   }
 }
 

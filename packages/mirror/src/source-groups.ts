@@ -4,8 +4,8 @@
 import { abridged, expectDefined } from '@jackdaw/base';
 import { fetchOffsets, fetchShareOffsets, KafkaError, partitionsWithPendingOffsets, type Cluster } from '@jackdaw/client';
 import { ErrorCode, type DescribeMirrorSourceResponse } from '@jackdaw/protocol';
-import { groupOverrides } from './group-configs.ts';
-import { groupSelectionOf, listSelectedGroups } from './group-listing.ts';
+import { groupOverrides, isPreparedGroup } from './group-configs.ts';
+import { groupSelectionOf, listSelectedGroups, type SelectedGroup } from './group-listing.ts';
 import { noApplication, SourceApplications } from './source-applications.ts';
 import { fillPage, hasWildcard, itemError, storedTopics, type InventoryContext, type InventoryPage } from './source-page.ts';
 
@@ -25,17 +25,29 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
   );
   const applications = new SourceApplications(context, types);
   const describe = async (groupId: string): Promise<SourceGroup[]> => {
-    const group = expectDefined(selected.get(groupId), 'only selected groups are described');
+    const listed = expectDefined(selected.get(groupId), 'only selected groups are described');
+    const { mayHaveConfigs, ...group } = listed;
     const { type } = group;
     try {
-      const all = await groupOffsets(source, groupId, type);
+      const all = await orNoneIfMissing(listed, () => groupOffsets(source, groupId, type));
       const offsets = all.flatMap((one) => (copies.get(one.topic) ?? []).map(({ name }) => ({ ...one, topic: name })));
-      const application = await applications.describe(group, all);
-      if (offsets.length === 0 && application === null) return [];
-      if (type !== 'share') await expectStableOffsets(source, groupId, copies);
-      // A source that does not report group types has no group configs either. The mirror's status reports unreadable ones.
-      const configs = type === '' ? [] : await groupConfigs(source, groupId).catch(() => []);
-      return [{ ...group, ...(application ?? noApplication), errorCode: ErrorCode.NONE, errorMessage: null, configs, offsets }];
+      const application = await applications.describe(listed, all);
+      const isOfTopics = offsets.length > 0 || application !== null;
+      if (!isOfTopics && (all.length > 0 || !(await isPreparedGroup(source, listed)))) return [];
+      if (isOfTopics && type !== 'share') await expectStableOffsets(source, groupId, copies);
+      // The mirror's status reports unreadable configs.
+      const configs = mayHaveConfigs ? await groupConfigs(source, groupId).catch(() => null) : [];
+      if (!isOfTopics && configs?.length === 0) return [];
+      return [
+        {
+          ...group,
+          ...(application ?? noApplication),
+          errorCode: ErrorCode.NONE,
+          errorMessage: null,
+          configs: configs ?? [],
+          offsets,
+        },
+      ];
     } catch (error) {
       const failure = itemError(error);
       if (failure.errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return [];
@@ -51,6 +63,16 @@ export async function describeSourceGroups(context: InventoryContext): Promise<I
   // permission.
   const mayHide = hasWildcard(selection) && (coverage.kind === 'unchecked' || (await storedTopics(source, [])) === null);
   return { isExhaustive: !mayHide, unselectedCount, nextCursor, groups: items };
+}
+
+/** Reads a group's offsets. A group that the source did not list need not exist, and then has none. */
+export async function orNoneIfMissing<Offset>({ type }: SelectedGroup, read: () => Promise<Offset[]>): Promise<Offset[]> {
+  try {
+    return await read();
+  } catch (error) {
+    if (type === '' && error instanceof KafkaError && error.code === ErrorCode.GROUP_ID_NOT_FOUND) return [];
+    throw error;
+  }
 }
 
 /** Throws UNSTABLE_OFFSET_COMMIT if an open transaction may change the group's offsets in one of these source topics. */

@@ -2,10 +2,13 @@
  * The part of a verification that checks what belongs to a topic besides its records and offsets. Most of it comes from the
  * problems that the mirror's last sync has reported.
  */
-import { describeMirrors, type Cluster, type MirrorStatus } from '@jackdaw/client';
-import { deadLetterTopicKey, defaultDeadLetterTopic, ErrorCode } from '@jackdaw/protocol';
-import type { Finding } from './findings.ts';
+import { describeFeatures, describeMirrors, type Cluster, type MirrorStatus } from '@jackdaw/client';
+import { deadLetterTopicKey, defaultDeadLetterTopic, ErrorCode, queueRoleKey } from '@jackdaw/protocol';
+import type { Finding, LocalInventory } from './findings.ts';
 import type { SourceGroup } from './source-groups.ts';
+
+/** The brokers that support this `jackdaw.version` copy job states, even before the cluster's level is raised. */
+const jobStatesLevel = 8;
 
 /** Reports the problems that concern the topics in `status`, which are not promoted yet, or their groups. */
 export function checkReportedProblems({ name, topics, problems }: MirrorStatus, groups: readonly SourceGroup[]): Finding[] {
@@ -64,4 +67,23 @@ export async function checkDeadLetterTopics(
     });
   }
   return findings;
+}
+
+/** Reports the queues whose promotion a broker of 0.8.0 might coordinate, which would run their finished jobs again. */
+export async function checkBrokersCopyJobStates(cluster: Cluster, { status, topics }: LocalInventory): Promise<Finding[]> {
+  const queues = status.topics.filter(({ topic }) => {
+    const local = topics.get(topic);
+    return local !== undefined && 'configs' in local && local.configs.get(queueRoleKey) === 'jobs';
+  });
+  if (queues.length === 0) return [];
+  const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
+  if (features.some(({ name, maxSupported }) => name === 'jackdaw.version' && maxSupported >= jobStatesLevel)) return [];
+  return queues.map(({ topic }) => ({
+    severity: 'difference',
+    code: 'job-states',
+    resource: topic,
+    message: `finished jobs of queue ${topic} may run again, because brokers of 0.8.0 do not copy job states`,
+    remedy: 'upgrade all brokers of this cluster first',
+    resolvedBy: 'operator',
+  }));
 }

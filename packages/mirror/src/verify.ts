@@ -17,7 +17,7 @@ import { readLocalGroups, readLocalTopics, unreadable } from './local-inventory.
 import { enforcedAclEntries, quotaEntries } from './source-inventory.ts';
 import { checkPromotedTogether } from './streams-state.ts';
 import { findLeftovers } from './verify-leftovers.ts';
-import { checkDeadLetterTopics, checkReportedProblems } from './verify-problems.ts';
+import { checkBrokersCopyJobStates, checkDeadLetterTopics, checkReportedProblems } from './verify-problems.ts';
 import { verifyRecords, type RecordOptions } from './verify-records.ts';
 import { verifySchemas } from './verify-schemas.ts';
 
@@ -66,6 +66,7 @@ export async function verifyMirror(cluster: Cluster, mirror: string, options: Ve
     ...checkReportedProblems(status, groups),
     ...(options.isForPromotion === true ? groups.flatMap((group) => checkPromotedTogether(group, mirror)) : []),
     ...(options.isForPromotion === true ? await checkDeadLetterTopics(cluster, status, groups) : []),
+    ...(options.isForPromotion === true ? await checkBrokersCopyJobStates(cluster, local) : []),
     ...(await findLeftovers(cluster, source, local)),
   ];
   if (source.topics.sourceError === null) {

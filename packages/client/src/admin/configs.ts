@@ -129,7 +129,9 @@ export function isDynamicConfig({ type, name }: ConfigResource, { source }: Conf
 export function listConfigResources(cluster: Cluster, type: ConfigResourceType): Promise<string[]> {
   return cluster.retrying(
     async () => {
-      const body = await cluster.callAny(apis.listConfigResources, { resourceTypes: [resourceTypes[type]] });
+      // Version 0 ignores the type, and lists client metrics.
+      const minVersion = type === 'client-metrics' ? 0 : 1;
+      const body = await cluster.callAny(apis.listConfigResources, { resourceTypes: [resourceTypes[type]] }, { minVersion });
       expectSuccess(body.errorCode);
       return body.configResources.map(({ resourceName }) => resourceName).sort();
     },

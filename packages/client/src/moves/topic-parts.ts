@@ -23,9 +23,9 @@ export const topicParts = [
   'groupConfigs',
   /** The other topics of its queue, schedule or retries. See `companionsOf`. */
   'companions',
-  /** Which records of a schedule or retry topic are still pending, and when they are due. */
+  /** The records of a schedule or retry topic that are still pending, with their due times. */
   'pendingRecords',
-  /** Which jobs of a queue are unfinished, and which of its dead letters have been redriven. */
+  /** A queue's unfinished jobs, and the list of its dead letters that have been redriven. */
   'jobStates',
 ] as const;
 
