@@ -141,3 +141,23 @@ test('the scanning thread has room for the largest JSON and the most escapes tha
   assert.deepEqual([page.messages.length, page.unevaluated], [1, undefined]);
   assert.ok((await download('large', 'format=csv')).endsWith(`;'=",,"null","text",\n`));
 });
+
+test('pages, downloads and consume select the same records by key and by time', async () => {
+  await cluster.createTopic('filled', { partitions: 2 });
+  const { id } = await api.send<{ id: number }>('POST', '/subjects/filled-key/versions', { text: '"string"' });
+  const encoded = Buffer.from(dataCodecOf({ id, type: 'AVRO', text: '"string"', references: [] }).encode('a'));
+  const records = [9, 2, 10, 1, 2].flatMap((day, i) =>
+    [encoded, 'a', 'b'].map((key, j) => ({ partition: j % 2, key, value: `${i}.${j}`, timestamp: Date.UTC(2026, 0, day) })),
+  );
+  await cluster.produce('filled', records);
+  const query = 'key=a&since=2026-01-02&until=2026-01-03';
+  const lines = (await download('filled', query)).trimEnd().split('\n').toSorted();
+  assert.deepEqual(lines.map((line) => /"value":"(.*?)"/.exec(line)?.[1]).toSorted(), ['1.0', '1.1', '4.0', '4.1']);
+  const options = ['--key', 'a', '--since', '2026-01-02', '--until', '2026-01-03', '-f', 'json', '--raw'];
+  assert.deepEqual((await consume('filled', ...options)).stdout.trimEnd().split('\n').toSorted(), lines);
+  for (const from of ['start', 'end'])
+    assert.equal((await api.get<MessagePage>(`/topics/filled/messages?from=${from}&${query}`)).messages.length, 4, from);
+  assert.equal(await download('filled', 'since=2026-02-01'), '');
+  for (const invalid of ['since=yesterday', 'since=now&until=-1h'])
+    assert.equal(await api.errorOf('GET', `/topics/filled/messages?${invalid}`), '400 BAD_REQUEST');
+});

@@ -33,7 +33,7 @@ async function outputOn({ isTTY }: { readonly isTTY: boolean }): Promise<string>
     close: () => Promise.resolve(),
     poll: (timeoutMs: number) => new Promise<[]>((resolve) => void setTimeout(() => resolve([]), timeoutMs)),
   };
-  const limits = { maxMessages: Infinity, timeoutMs: 1_500, ends: new Map([['t-0', 1]]), until: undefined };
+  const limits = { maxMessages: Infinity, timeoutMs: 1_500, ends: new Map([['t-0', 1]]) };
   const printer = { write: () => new Uint8Array(), matches: () => true };
   const whenWaiting = waitingText({ group: undefined, isFromEnd: true });
   await printRecords(context, {

@@ -54,6 +54,12 @@ export {
   timestampUnitWarning,
   type RetentionConfigs,
 } from './old-timestamps.ts';
+export { findKeyHolders, type KeyHolders, type StoredKey } from './find/key-holders.ts';
+export { TooManyKeysError } from './find/latest-index.ts';
+export { findLatestRecords, maxLatestKeys, type LatestRecords } from './find/latest-records.ts';
+export { RecordSelector, type RecordSelection } from './find/record-selector.ts';
+export type { KeyDecoder } from './find/scan-keys.ts';
+export type { PartitionerName } from './key-partitioners.ts';
 export { murmur2, partitionForKey } from './murmur2.ts';
 export {
   formatAddress,

@@ -1,6 +1,7 @@
 /**
  * Producer options. The defaults match Kafka's Java producer, except for `lingerMs`.
  */
+import type { PartitionerName } from './key-partitioners.ts';
 
 export type CompressionName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
 
@@ -20,6 +21,8 @@ export interface ProducerOptions {
   /** Requests in flight to one broker; default 5. */
   readonly maxInFlight?: number;
   readonly compression?: CompressionName;
+  /** The client whose hash of the key chooses the partition. Default `java`. */
+  readonly partitioner?: PartitionerName;
   /** Sends each record to the next partition whatever its key, like Kafka's `RoundRobinPartitioner`. Default false. */
   readonly roundRobin?: boolean;
   /** A record fails when it is not acknowledged within this time; default 120 s. */

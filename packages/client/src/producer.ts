@@ -7,9 +7,9 @@
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
 import { KafkaError } from './errors.ts';
+import { keyPartitioners, type PartitionerName } from './key-partitioners.ts';
 import type { TopicMetadata } from './metadata.ts';
 import { MissingTopics } from './missing-topics.ts';
-import { partitionForKey } from './murmur2.ts';
 import type { ClientPlatform } from './platform.ts';
 import {
   PartitionQueue,
@@ -32,6 +32,7 @@ export class Producer {
   readonly #sender: ProducerSender;
   readonly #queues = new Map<string, PartitionQueue>();
   readonly #partitioner: StickyPartitioner;
+  readonly #keyPartitioner: (typeof keyPartitioners)[PartitionerName];
   readonly #missingTopics: MissingTopics;
   /** With `roundRobin`, the number of records that each topic has been sent. */
   readonly #roundRobinCounts: Map<string, number> | undefined;
@@ -50,6 +51,7 @@ export class Producer {
     this.#platform = cluster.options.platform;
     this.#options = resolveProducerOptions(options);
     this.#partitioner = new StickyPartitioner(this.#options.batchSizeBytes, this.#platform.random);
+    this.#keyPartitioner = keyPartitioners[options.partitioner ?? 'java'];
     this.#missingTopics = new MissingTopics(this.#platform.clock, options.onTopicDeleted);
     this.#roundRobinCounts = options.roundRobin === true ? new Map() : undefined;
     if (this.#options.compression !== 'none' && cluster.options.codecs === undefined) {
@@ -149,7 +151,8 @@ export class Producer {
       return candidates[count % candidates.length]?.partition ?? 0;
     }
     const key = toBytes(record.key);
-    return key === null ? this.#partitioner.partitionFor(topic, sizeBytes) : partitionForKey(key, topic.partitions.length);
+    const byKey = key === null ? null : this.#keyPartitioner(key, topic.partitions.length);
+    return byKey ?? this.#partitioner.partitionFor(topic, sizeBytes);
   }
 
   /** Appends the record once metadata and buffer space are available, after earlier records for the same topic. */

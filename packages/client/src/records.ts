@@ -13,7 +13,7 @@ export interface RecordHeader {
 /** One record to produce. */
 export interface ProducerRecord {
   readonly topic: string;
-  /** By default, chosen by the key's murmur2 hash, or by the sticky partitioner if the key is null. */
+  /** By default, chosen by the key's hash, or by the sticky partitioner if the key is null. */
   readonly partition?: number;
   readonly key?: Uint8Array | string | null;
   readonly value: Uint8Array | string | null;

@@ -35,7 +35,7 @@ export interface FramedRecord {
   readonly headers: readonly RecordHeader[];
 }
 
-const headerNames = { key: '__key_schema_id', value: '__value_schema_id' } as const;
+export const schemaHeaderNames = { key: '__key_schema_id', value: '__value_schema_id' } as const;
 /** The target of a scheduled record, and the source of a dead letter from a broker, Connect, Streams and Spring. */
 const originHeaders: readonly string[] = [
   'deliver-to',
@@ -57,7 +57,7 @@ const firstMessageIndexes = Uint8Array.of(0);
 export function schemaFrameOf(record: FramedRecord, part: RecordPart): SchemaFrame | null {
   const data = record[part];
   if (data === null) return null;
-  const header = record.headers.findLast(({ key }) => key === headerNames[part])?.value ?? null;
+  const header = record.headers.findLast(({ key }) => key === schemaHeaderNames[part])?.value ?? null;
   const frameOf = (schema: number | string, headerIndexes: Uint8Array | null): SchemaFrame => {
     return { schema, topic: record.topic, part, origins: originsIn(record.headers), data, headerIndexes };
   };

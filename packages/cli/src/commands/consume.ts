@@ -2,27 +2,25 @@
  * `jackdaw consume`: prints records, either from given partitions and offsets or as a member of a consumer group or share
  * group.
  *
- * Runs until Ctrl-C, --max-messages, the end of the log (--exit), or --timeout-ms without a record.
+ * Runs until Ctrl-C, --max-messages, the end of the log (--exit, or a search), or --timeout-ms without a record.
  */
-import { errorMessageOf } from '@jackdaw/base';
 import {
   csvHeader,
   csvRowOf,
-  filterWarnings,
   listOffsets,
   listTopics,
   partitionKey,
-  recordSearch,
   type Cluster,
   type ConsumedRecord,
-  type RecordSearch,
   type TopicPartition,
 } from '@jackdaw/client';
 import { defineCommand, type Context } from '../command.ts';
-import { ExpressionFilter } from '../consume/expression-filter.ts';
-import { filterOptions } from '../consume/filter-options.ts';
+import { filterOptions, latestOption, selectionOptions } from '../consume/filter-options.ts';
+import { openLatest } from '../consume/latest-source.ts';
 import { printRecords } from '../consume/print-records.ts';
 import { openRanges } from '../consume/range-source.ts';
+import { parseReadPlan } from '../consume/read-plan.ts';
+import { RecordFilter } from '../consume/record-filter.ts';
 import { openGroup, openPartitions, type RecordSource, type SourceOptions } from '../consume/record-source.ts';
 import { openShare, shareChoiceOf } from '../consume/share-source.ts';
 import { markedSource, openTransactionWarnings, withStatusWarnings } from '../consume/transaction-warnings.ts';
@@ -32,7 +30,6 @@ import { watchTopics } from '../input/pin-topics.ts';
 import { parsePairs, parsePattern } from '../input/quantities.ts';
 import { parseOffsetRanges } from '../input/offset-ranges.ts';
 import { unescapeValues } from '../input/record-reader.ts';
-import { parseOffsetRange, warningsOfRange } from '../input/start-offset.ts';
 import { unknownNames } from '../input/suggest.ts';
 import {
   formatterProperties,
@@ -63,6 +60,8 @@ export const command = defineCommand({
       .option('exit', { ...flag('Exit at the current end of the log'), alias: 'e' })
       .option('timeout-ms', integer('timeout-ms', 'Exit if no record arrives for this long', { min: 1 }))
       .option('format', { ...text('format', 'json, csv, or a format string such as "%t[%p]@%o %k=%v"'), alias: 'f' })
+      .options(selectionOptions)
+      .option('latest', latestOption)
       .options(filterOptions)
       .option('range', repeated('Read only these offsets, such as 0:17-42,2:5, in timestamp order, and exit'))
       .option(
@@ -78,22 +77,21 @@ export const command = defineCommand({
     const share = shareChoiceOf({ ...args });
     const names = namesFrom(args.topics, args.topic);
     if (names.length === 0 && args.include === undefined) throw new MissingName('topic');
-    const requestedLevel = args['isolation-level'] ?? configuredIsolationLevel(context.properties);
+    const requestedLevel = args['isolation-level'] ?? (args.latest ? undefined : configuredIsolationLevel(context.properties));
     const isolationLevel = requestedLevel ?? 'read_committed';
     if (isolationLevel !== 'read_uncommitted' && isolationLevel !== 'read_committed')
       throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
     if (share !== null && requestedLevel !== undefined)
       context.out.warn('--share ignores isolation.level: set the group config share.isolation.level instead');
     const ranges = parseOffsetRanges(args);
-    const search = searchFor(args.contains ?? '');
-    const expression =
-      args.match === undefined ? null : await ExpressionFilter.compile(args.match, (text) => context.out.warn(text));
+    const warn = (message: string): void => context.out.warn(message);
+    const { range, selection, endsAtMs, warnings } = parseReadPlan(args);
+    const decoder = new SchemaDecoder(context, args);
+    const filter = await RecordFilter.compile(args, selection, decoder, warn);
     const csv = args.format === 'csv' ? csvFormat(context) : null;
-    const range = parseOffsetRange(args.offset ?? (args['from-beginning'] ? 'start' : 'end'));
-    for (const warning of [...filterWarnings(args, '--match'), ...warningsOfRange(range)]) context.out.warn(warning);
+    for (const warning of warnings) warn(warning);
     const cluster = await context.connect({ withCodecs: true });
     const topics = await topicNames(cluster, names, args.include);
-    const warn = (message: string): void => context.out.warn(message);
     const setup = { cluster, topics, range, isolationLevel, partitions: partitionNumbers(args.partition), warn } as const;
     const maxMessages = args['max-messages'] ?? Infinity;
     const open = async (): Promise<RecordSource> => {
@@ -102,12 +100,13 @@ export const command = defineCommand({
       }
       return args.group === undefined ? openPartitions(setup) : openGroup(setup, args.group);
     };
-    const decoder = new SchemaDecoder(context, args);
-    const findReplaced = args.exit ? await watchTopics(cluster, topics) : null;
-    const opened = await (ranges === null ? open() : openRanges(setup, ranges));
+    const stopsAtEnd = endsAtMs <= Date.now();
+    const findReplaced = stopsAtEnd ? await watchTopics(cluster, topics) : null;
+    const latest = args.latest ? await openLatest(setup, { decoder, filter, signal: context.signal }) : null;
+    const opened = latest ?? (await (ranges === null ? open() : openRanges(setup, ranges)));
     const isMarking = share === null && isolationLevel === 'read_uncommitted';
     const stored = isMarking ? markedSource(cluster, opened) : opened;
-    const source = args.raw && search === null && expression === null ? stored : decoder.source(stored);
+    const source = filter.source(stored, { isDecoding: !args.raw, isCandidate: latest?.takeCurrent });
     for (const warning of source.warnings) context.out.warn(warning);
     const plain =
       csv?.write ?? recordWriter(context, { format: args.format, properties: args['formatter-property'] ?? [], decoder });
@@ -116,22 +115,21 @@ export const command = defineCommand({
     const printer = {
       write:
         isMarking && csv === null && !isJsonFormat(context, args.format) ? withStatusWarnings(writeRecord, warn) : writeRecord,
-      matches: (record: ConsumedRecord) => {
-        if (search === null && expression === null) return true;
-        const shown = decoder.shown(record);
-        return (search?.matches(shown) ?? true) && (expression?.matches(shown, decoder.isJson) ?? true);
-      },
+      matches: filter.matches,
     };
     const findOpen = async (): Promise<string[]> =>
       share === null && !isMarking ? openTransactionWarnings(cluster, { topics, partitions: source.partitions, ranges }) : [];
-    const isBounded = args.exit || ranges !== null;
-    const openAtStart = isBounded ? await findOpen() : [];
-    const ends = source.ends ?? (args.exit ? await endOffsets(setup, source.partitions) : undefined);
+    const isBounded = stopsAtEnd || ranges !== null;
+    let openAtEnd = isBounded ? await findOpen() : [];
+    const findEnds = async (): Promise<ReadonlyMap<string, number>> => {
+      if (!isBounded) openAtEnd = await findOpen();
+      return endOffsets(setup, source.partitions);
+    };
     const limits = {
       maxMessages,
       timeoutMs: args['timeout-ms'] ?? Infinity,
-      ends,
-      until: range.untilTimestamp,
+      ends: source.ends ?? (stopsAtEnd ? await findEnds() : undefined),
+      laterEnds: { atMs: endsAtMs, find: findEnds },
     };
     const whenWaiting = waitingText({ group: args.group, isFromEnd: range.start === 'latest' && ranges === null });
     if (csv !== null) context.out.raw(csv.header);
@@ -142,9 +140,11 @@ export const command = defineCommand({
       whenWaiting,
       explainIdle: isBounded ? undefined : findOpen,
     });
-    if (count < maxMessages && !context.signal.aborted && !context.outputClosed.aborted)
-      for (const text of openAtStart) warn(text);
-    expression?.reportTotal();
+    const isAtEnd = count < maxMessages && !context.signal.aborted && !context.outputClosed.aborted;
+    const missing = isAtEnd ? (latest?.explainMissing() ?? null) : null;
+    if (isAtEnd) for (const text of openAtEnd) warn(text);
+    if (missing !== null) warn(missing);
+    filter.reportTotals();
     if (context.out.format === 'kafka') context.out.note(`Processed a total of ${count} messages`);
     const replaced = context.signal.aborted ? undefined : await findReplaced?.();
     if (replaced !== undefined) {
@@ -152,7 +152,8 @@ export const command = defineCommand({
       return exitCodes.partial;
     }
     if (decoder.isIncomplete) return exitCodes.failed;
-    return expression?.isIncomplete === true ? exitCodes.partial : exitCodes.done;
+    if (latest !== null && context.signal.aborted) return exitCodes.interrupted;
+    return filter.isIncomplete || missing !== null ? exitCodes.partial : exitCodes.done;
   },
 });
 
@@ -204,14 +205,6 @@ function recordWriter(context: Context, { format, properties, decoder }: WriterC
 
 function isJsonFormat({ out }: Context, format: string | undefined): boolean {
   return [format, out.format].some((name) => name === 'json' || name === 'ndjson');
-}
-
-function searchFor(text: string): RecordSearch | null {
-  try {
-    return recordSearch(text);
-  } catch (error) {
-    throw new UsageError(`--contains: ${errorMessageOf(error)}`);
-  }
 }
 
 function configuredIsolationLevel(properties: ReadonlyMap<string, string>): string | undefined {

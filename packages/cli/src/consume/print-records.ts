@@ -26,7 +26,8 @@ export interface Printing {
     readonly timeoutMs: number;
     /** With --exit, each partition's end offset when the command started. */
     readonly ends: ReadonlyMap<string, number> | undefined;
-    readonly until: number | undefined;
+    /** With a time range that ends in the future, the ends are looked up once that time has come. */
+    readonly laterEnds?: { readonly atMs: number; readonly find: () => Promise<ReadonlyMap<string, number>> } | undefined;
   };
 }
 
@@ -45,7 +46,7 @@ export async function printRecords(context: Context, printing: Printing): Promis
   const { source, printer, limits, whenWaiting, explainIdle } = printing;
   const { out, outputClosed } = context;
   const end = AbortSignal.any([context.signal, outputClosed]);
-  const finished = new Set<string>();
+  let { ends } = limits;
   let count = 0;
   let handled: ConsumedRecord[] = [];
   let lastRecordMs = performance.now();
@@ -55,7 +56,11 @@ export async function printRecords(context: Context, printing: Printing): Promis
   const onEnd = (): void => source.interrupt();
   end.addEventListener('abort', onEnd, { once: true });
   try {
-    while (!end.aborted && count < limits.maxMessages && !isAtEnd(source, limits.ends, finished)) {
+    while (!end.aborted && count < limits.maxMessages && !finishPartitions(source, ends)) {
+      if (ends === undefined && limits.laterEnds !== undefined && Date.now() >= limits.laterEnds.atMs) {
+        ends = await limits.laterEnds.find();
+        continue;
+      }
       handled = [];
       const records = await source.poll(Math.min(pollMs, limits.timeoutMs));
       if (!hasReportedWaiting && performance.now() - lastRecordMs >= waitingMs && records.length === 0) {
@@ -73,7 +78,7 @@ export async function printRecords(context: Context, printing: Printing): Promis
       if (idleMs >= limits.timeoutMs) break;
       for (const record of records) {
         if (count >= limits.maxMessages || end.aborted) return count;
-        if (!isPastLimit(record, limits, finished) && printer.matches(record)) {
+        if (!isPastEnd(record, ends) && printer.matches(record)) {
           out.raw(printer.write(record));
           if (out.isPending) await out.flush(end);
           // Stop if the output is still unwritten or has failed, without waiting for the `end` signal. stdout reports an error
@@ -93,20 +98,16 @@ export async function printRecords(context: Context, printing: Printing): Promis
   }
 }
 
-function isPastLimit(record: ConsumedRecord, { ends, until }: Printing['limits'], finished: Set<string>): boolean {
-  const key = partitionKey(record.topic, record.partition);
-  const end = ends?.get(key);
-  if ((end !== undefined && record.offset >= end) || (until !== undefined && record.timestamp >= until)) finished.add(key);
-  return finished.has(key);
+function isPastEnd({ topic, partition, offset }: ConsumedRecord, ends: Printing['limits']['ends']): boolean {
+  return offset >= (ends?.get(partitionKey(topic, partition)) ?? Infinity);
 }
 
-/** Whether every partition has reached its initial end offset (--exit) or passed the end timestamp (`@from:@to`). */
-function isAtEnd(source: RecordSource, ends: ReadonlyMap<string, number> | undefined, finished: ReadonlySet<string>): boolean {
-  if (source.partitions.length > 0 && source.partitions.every((one) => finished.has(partitionKey(one.topic, one.partition))))
-    return true;
+/** Stops fetching the partitions that have reached their end offsets. Returns true if all have. */
+function finishPartitions(source: RecordSource, ends: Printing['limits']['ends']): boolean {
   if (ends === undefined) return false;
-  return source.partitions.every((one) => {
-    const key = partitionKey(one.topic, one.partition);
-    return finished.has(key) || (source.position(one) ?? -1) >= (ends.get(key) ?? Infinity);
-  });
+  const finished = source.partitions.filter(
+    (one) => (source.position(one) ?? -1) >= (ends.get(partitionKey(one.topic, one.partition)) ?? Infinity),
+  );
+  for (const one of finished) source.finish?.(one);
+  return finished.length === source.partitions.length;
 }

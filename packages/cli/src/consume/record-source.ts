@@ -29,6 +29,8 @@ export interface RecordSource {
   /** May commit or acknowledge all earlier records, so call it only after their output has been written. */
   poll(timeoutMs: number): Promise<ConsumedRecord[]>;
   position(one: TopicPartition): number | undefined;
+  /** Stops fetching a partition that has been read to its end. Waiting for its next records would hold up the others. */
+  finish?(one: TopicPartition): void;
   /** Wakes up a blocked `poll`. */
   interrupt(): void;
   close(end: SourceEnd): Promise<void>;
@@ -68,14 +70,17 @@ export function resetWithWarning(
   };
 }
 
-export async function openPartitions({
-  cluster,
-  topics,
-  range,
-  isolationLevel,
-  partitions,
-  warn,
-}: SourceOptions): Promise<RecordSource> {
+export async function openPartitions(options: SourceOptions): Promise<RecordSource> {
+  const { cluster, range, isolationLevel, warn } = options;
+  const all = await selectedPartitions(options);
+  const consumer = new Consumer(cluster, { isolationLevel, ...resetWithWarning('earliest', warn) });
+  const { assignments, warnings } = await startsOf({ cluster, isolationLevel }, all, range);
+  consumer.assign(assignments);
+  return assignedSource(consumer, warnings);
+}
+
+/** Lists the partitions that `--partition` selects in each topic. Throws if one does not exist. */
+export async function selectedPartitions({ cluster, topics, partitions }: SourceOptions): Promise<TopicPartition[]> {
   const all: TopicPartition[] = [];
   for (const topic of topics) {
     const known = (await cluster.topic(topic)).partitions.map((one) => one.partition);
@@ -87,10 +92,7 @@ export async function openPartitions({
       (partitions ?? known).map((partition) => ({ topic, partition })),
     );
   }
-  const consumer = new Consumer(cluster, { isolationLevel, ...resetWithWarning('earliest', warn) });
-  const { assignments, warnings } = await startsOf({ cluster, isolationLevel }, all, range);
-  consumer.assign(assignments);
-  return assignedSource(consumer, warnings);
+  return all;
 }
 
 /** Returns a source for a consumer that has been assigned its partitions. */
@@ -100,6 +102,7 @@ export function assignedSource(consumer: Consumer, warnings: readonly string[]):
     partitions: consumer.assignment,
     poll: (timeoutMs) => consumer.poll(timeoutMs),
     position: ({ topic, partition }) => consumer.position(topic, partition),
+    finish: (one) => consumer.pause([one]),
     interrupt: () => consumer.interrupt(),
     close: () => consumer.close(),
   };

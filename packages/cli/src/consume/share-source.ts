@@ -6,7 +6,7 @@
  */
 import { ShareConsumer, type AcknowledgeType, type Cluster, type ConsumedRecord, type SharedRecord } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
-import { filterOptions } from './filter-options.ts';
+import { filterOptions, selectionOptions } from './filter-options.ts';
 import type { RecordSource } from './record-source.ts';
 import { shellQuote } from '../invocation.ts';
 
@@ -24,7 +24,7 @@ export interface ShareChoice {
 }
 
 /** Options that filter records. They are rejected with --share, because skipped records would be lost to the other members. */
-const skippingOptions = ['partition', 'range', ...Object.keys(filterOptions)];
+const skippingOptions = ['partition', 'range', 'latest', ...Object.keys(filterOptions), ...Object.keys(selectionOptions)];
 const positionOptions = ['offset', 'from-beginning'] as const;
 
 /** Validates `--share` and its related options. Returns null without `--share`. */

@@ -14,7 +14,7 @@ import { UsageError } from '../failure.ts';
 
 export interface OffsetRange {
   readonly start: StartPosition | { readonly afterStart: number } | { readonly beforeEnd: number };
-  /** Reading a partition stops at the first record with this timestamp or a later one. */
+  /** Set by `@time:@time`, which selects records like `--since` and `--until`. */
   readonly untilTimestamp: number | undefined;
 }
 

@@ -11,6 +11,7 @@ import {
   schemaKeyOf,
   withIdPrefix,
   type ConsumedRecord,
+  type KeyDecoder,
   type RecordPart,
   type RecordSchema,
   type SchemaFrame,
@@ -18,7 +19,6 @@ import {
 import { anySchemaOrigin, schemaOriginKeys, schemaOriginOf } from '@jackdaw/metadata';
 import type { DataCodec, StoredSchema } from '@jackdaw/schemas';
 import type { Context } from '../command.ts';
-import type { RecordSource } from '../consume/record-source.ts';
 import type { DecoderArguments } from './decoder-options.ts';
 import { registryOf } from './registry-client.ts';
 import { StoredSchemas } from './stored-schemas.ts';
@@ -41,7 +41,7 @@ const recheckMs = 10_000;
 /** JSON repeats the schema's names, so a small record can expand beyond what fits in memory. */
 const maxJsonLength = 64 * 1024 * 1024;
 
-export class SchemaDecoder {
+export class SchemaDecoder implements KeyDecoder {
   readonly #context: Context;
   /** The value of `--schema-registry`. */
   readonly #given: string | undefined;
@@ -79,25 +79,24 @@ export class SchemaDecoder {
     return this.#isIncomplete;
   }
 
-  /** Wraps a source so that polled records are decoded in advance for `shown`. */
-  source(source: RecordSource): RecordSource {
-    if (this.#given === 'off') return source;
-    const poll = async (timeoutMs: number): Promise<ConsumedRecord[]> => {
-      const records = await source.poll(timeoutMs);
-      await this.decode(records);
-      return records;
-    };
-    return { ...source, poll };
-  }
-
   /** Decodes records that have just been fetched, for `shown`. */
-  async decode(records: readonly Decodable[]): Promise<void> {
+  async decode(records: readonly Decodable[], parts: readonly RecordPart[] = ['key', 'value']): Promise<void> {
     if (this.#given === 'off') return;
     this.#polls++;
     for (const record of records) {
-      await this.#decode(record, 'key');
-      await this.#decode(record, 'value');
+      for (const part of parts) {
+        const frame = schemaFrameOf(record, part);
+        if (frame !== null) await this.#decode(frame);
+      }
     }
+  }
+
+  decodeKeys(records: readonly Decodable[]): Promise<void> {
+    return this.decode(records, ['key']);
+  }
+
+  keyJsonOf({ key }: Decodable): Uint8Array | null {
+    return key === null ? null : (this.#decoded.get(key) ?? null);
   }
 
   /** Returns the record with its schema-encoded key and value replaced by JSON. */
@@ -109,9 +108,8 @@ export class SchemaDecoder {
   /** Whether these bytes are decoded JSON produced by `shown`. */
   isJson = (data: Uint8Array | null): boolean => data !== null && this.#texts.has(data);
 
-  async #decode(record: Decodable, part: RecordPart): Promise<void> {
-    const frame = schemaFrameOf(record, part);
-    if (frame === null) return;
+  async #decode(frame: SchemaFrame): Promise<void> {
+    const { part } = frame;
     const lookup = await this.#cachedLookup(frame);
     const problem = lookup.kind === 'found' ? this.#convert(frame, lookup) : problemOf(frame, lookup);
     if (problem === null) return;

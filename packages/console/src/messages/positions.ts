@@ -38,14 +38,17 @@ export async function firstPositions(
     );
   const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')]);
   const { from } = query;
+  const { sinceMs } = query.terms;
   const found = typeof from === 'object' ? await offsetsAt(from) : null;
+  const foundSince = sinceMs === undefined ? null : await offsetsAt({ timestamp: sinceMs });
   const stretches = requested.map(({ partition }, i): OffsetRange => {
     const start = starts[i]?.offset ?? 0;
     const end = Math.max(start, ends[i]?.offset ?? 0);
     const at = found?.[i]?.offset;
     // An offset of -1 means that no record has a timestamp at or after the requested time.
     const chosen = at === -1 ? end : (at ?? (typeof from === 'number' ? from : start));
-    return { partition, from: Math.min(end, Math.max(start, chosen)), to: end };
+    const since = foundSince?.[i]?.offset ?? start;
+    return { partition, from: Math.min(end, Math.max(start, chosen, since === -1 ? end : since)), to: end };
   });
   return { isBackward: from === 'latest', stretches };
 }

@@ -2,7 +2,7 @@
  * Parses the query parameters that select records.
  */
 import { parseDuration, parseTimestamp } from '@jackdaw/base';
-import { recordSearch } from '@jackdaw/client';
+import { recordSearch, RecordSelector, type RecordSelection } from '@jackdaw/client';
 import { badRequest, wholeIn } from '@jackdaw/http';
 import type { Filters } from './scan-request.ts';
 
@@ -29,9 +29,10 @@ export function recordQueryOf(query: URLSearchParams): RecordQuery {
   if ((query.get('where') ?? '') !== '')
     throw badRequest('there is no parameter where; use match, as in json.order.country == "DE"');
   const match = query.get('match') ?? '';
-  const terms = { contains: query.get('contains') ?? '', ...(match !== '' && { match }) };
-  // Called only to validate the text. It throws if that is too long.
+  const terms = { contains: query.get('contains') ?? '', ...(match !== '' && { match }), ...selectionOf(query) };
+  // Called only for validation. They throw if the text is too long, or the time range is empty.
   recordSearch(terms.contains);
+  RecordSelector.of(terms);
   const isAll = (query.get('partition') ?? '') === '';
   return {
     partition: isAll ? null : wholeIn(query, 'partition', { min: 0, max: maxPartition, fallback: 0 }),
@@ -39,6 +40,25 @@ export function recordQueryOf(query: URLSearchParams): RecordQuery {
     isCommittedOnly: isolation === 'read_committed',
     terms,
   };
+}
+
+/** As with the other parameters, an empty value is the same as none. */
+function selectionOf(query: URLSearchParams): RecordSelection {
+  const [key = '', since = '', until = ''] = ['key', 'since', 'until'].map((name) => query.get(name) ?? '');
+  return {
+    ...(key !== '' && { key }),
+    ...(since !== '' && { sinceMs: boundOf(since, 'since') }),
+    ...(until !== '' && { untilMs: boundOf(until, 'until') }),
+  };
+}
+
+/** Accepts the times of `jackdaw consume --since`, and also the `@` that `from` requires. */
+function boundOf(given: string, name: string): number {
+  const text = given.replace(/^@/, '');
+  if (/^(?:now$|-|\d+$)/.test(text)) return timeOf(`@${text}`);
+  const ms = parseTimestamp(text, { isUtcByDefault: true });
+  if (typeof ms === 'string') throw badRequest(`invalid ${name}: ${ms}`);
+  return ms;
 }
 
 function startOf(text: string): StartPosition {

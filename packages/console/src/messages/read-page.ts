@@ -58,7 +58,8 @@ interface PartitionScan {
 export async function readPage(cluster: Cluster, logs: LogReader, request: PageRequest): Promise<JsonPage> {
   const { positions, limit, clock } = request;
   const { isBackward, stretches } = positions;
-  const isFiltered = request.terms.contains !== '' || request.terms.match !== undefined;
+  const { contains, match, key, sinceMs, untilMs } = request.terms;
+  const isFiltered = contains !== '' || (match ?? key ?? sinceMs ?? untilMs) !== undefined;
   const first = Math.ceil((2 * limit) / Math.max(1, stretches.length)) + 5;
   const scans = stretches.map((rest): PartitionScan => ({
     rest,

@@ -8,6 +8,7 @@ import {
   type FetchedBatch,
   type RecordContents,
   type RecordSearch,
+  type RecordSelector,
   type SearchedRecord,
 } from '@jackdaw/client';
 import type { RecordExpression, Verdict } from '@jackdaw/client/expression';
@@ -41,6 +42,7 @@ interface MatchPosition {
 
 export interface Scan {
   readonly request: ScanRequest;
+  readonly selector: RecordSelector | null;
   readonly search: RecordSearch | null;
   readonly expression: RecordExpression | null;
   /** Collects the unevaluated records of the current partition. */
@@ -129,9 +131,9 @@ interface Matches {
 
 function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, requestedCount: number): Matches {
   const { header, records } = batch;
-  const { request, search, expression, filterTime, unevaluated } = scan;
+  const { request, selector, search, expression, filterTime, unevaluated } = scan;
   const { isBackward, isCounting = false } = request;
-  const isFiltered = search !== null || expression !== null;
+  const isFiltered = selector !== null || search !== null || expression !== null;
   const maxMatches = Math.max(0, requestedCount) + 1;
   const matchPositions: MatchPosition[] = [];
   let matched = 0;
@@ -172,8 +174,11 @@ function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, reque
 }
 
 function verdictOf(reader: BatchReader, scan: Scan & { readonly part: ScanPart }): Verdict {
-  const { request, part, search, expression, schemas } = scan;
+  const { request, part, selector, search, expression, schemas } = scan;
+  if (selector?.matchesTime(reader.timestamp) === false) return false;
   const stored = { topic: request.topic, ...contentsOf(reader) };
+  const keyVerdict = selector?.hasKey !== true || selector.matchesKey(stored, schemas?.jsonOf(stored, 'key') ?? null);
+  if (keyVerdict !== true || (search === null && expression === null)) return keyVerdict;
   const record = schemas?.decoded(stored) ?? stored;
   if (search !== null && !search.matches(searched(record))) return false;
   if (expression === null) return true;

@@ -1,10 +1,10 @@
 /** The request and the result of a scan (`scan.ts`). They pass between the broker's main thread and its scanning thread. */
-import type { AbortedTransaction, SchemaName, StatusRange } from '@jackdaw/client';
+import type { AbortedTransaction, RecordSelection, SchemaName, StatusRange } from '@jackdaw/client';
 import type { WholeForm } from './record-forms.ts';
 import type { KnownSchemas } from './scan-schemas.ts';
 import type { UnevaluatedOffsets } from './unevaluated.ts';
 
-export interface Filters {
+export interface Filters extends RecordSelection {
   /** Text to find in the key, value or headers, ignoring case. Empty disables this filter. */
   readonly contains: string;
   /** A filter expression. A record must pass all filters. */

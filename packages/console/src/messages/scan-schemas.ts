@@ -46,11 +46,12 @@ export class ScanSchemas {
 
   /** Returns the record with its key and value as the console shows them, or null if neither could be decoded. */
   decoded(record: FramedRecord): FramedRecord | null {
-    const [key, value] = [this.#jsonOf(record, 'key'), this.#jsonOf(record, 'value')];
+    const [key, value] = [this.jsonOf(record, 'key'), this.jsonOf(record, 'value')];
     return key === null && value === null ? null : { ...record, key: key ?? record.key, value: value ?? record.value };
   }
 
-  #jsonOf(record: FramedRecord, part: RecordPart): Uint8Array | null {
+  /** Returns null if the key or value has no schema, or cannot be decoded. */
+  jsonOf(record: FramedRecord, part: RecordPart): Uint8Array | null {
     const frame = schemaFrameOf(record, part);
     if (frame === null) return null;
     const key = schemaKeyOf(frame);

@@ -5,7 +5,7 @@
  * (`ScanThread`). This module does no I/O.
  */
 import { limitTable } from '@jackdaw/base';
-import { eachFetchedBatch, recordSearch, type FetchedBatch } from '@jackdaw/client';
+import { eachFetchedBatch, recordSearch, RecordSelector, type FetchedBatch } from '@jackdaw/client';
 import type { RecordExpression } from '@jackdaw/client/expression';
 import { uncompressedRecords, type Codecs } from '@jackdaw/protocol';
 import { FilterTime } from './filter-time.ts';
@@ -51,14 +51,16 @@ export class Scanner {
   /** Throws ExpressionError, CorruptRecordError or a codec's error. */
   scan(request: ScanRequest): ScannedPart[] {
     const search = recordSearch(request.terms.contains);
+    const selector = RecordSelector.of(request.terms);
     const room = { text: request.maxText, inflatedBytes: maxDecompressedPerScan };
     const expression = request.terms.match === undefined ? null : this.#compile(request.terms.match);
-    const isDecoding = search !== null || expression !== null || request.form === 'csv';
+    const isDecoding = search !== null || expression !== null || selector?.hasKey === true || request.form === 'csv';
     const schemas = isDecoding && request.schemas !== undefined ? new ScanSchemas(request.schemas, this.#decode) : null;
     const [filterTime, rowTime] = [new FilterTime(this.#nowMs), new FilterTime(this.#nowMs)];
     const parts = request.parts.map((part): ScannedPart => {
       const unevaluated: Scan['unevaluated'] = { offsets: [], reason: '' };
-      const scanned = this.#scanPart(part, { request, search, expression, room, schemas, filterTime, rowTime, unevaluated });
+      const scan = { request, selector, search, expression, room, schemas, filterTime, rowTime, unevaluated };
+      const scanned = this.#scanPart(part, scan);
       // The filter may have examined records that are still in the remaining range. Leave those out, because the next scan
       // reports them.
       const offsets = unevaluated.offsets.filter((offset) => offset < scanned.from || offset >= scanned.to);

@@ -109,8 +109,9 @@ async function checkFilters(call: Call): Promise<FilterWarnings | undefined> {
   const { name: topic } = topicOf(call, call.name);
   expectAuthorized(call, topic, 'READ');
   const { terms, from } = await checkedQueryOf(call, topic);
-  const timeWarning = typeof from === 'object' ? timestampUnitWarning(from.timestamp) : null;
-  const warnings = [...filterWarnings(terms, 'Expression'), ...(timeWarning === null ? [] : [timeWarning])];
+  const times = [typeof from === 'object' ? from.timestamp : undefined, terms.sinceMs, terms.untilMs];
+  const timeWarnings = times.flatMap((time) => (time === undefined ? [] : (timestampUnitWarning(time) ?? [])));
+  const warnings = [...filterWarnings(terms, 'Expression'), ...timeWarnings];
   return warnings.length === 0 ? undefined : { warnings };
 }
 

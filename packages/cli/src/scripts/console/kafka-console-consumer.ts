@@ -97,13 +97,12 @@ export const script: KafkaScript = {
   },
 };
 
-function limitsOf(args: ScriptArgs): { maxMessages: number; timeoutMs: number; ends: undefined; until: undefined } {
+function limitsOf(args: ScriptArgs): { maxMessages: number; timeoutMs: number; ends: undefined } {
   const [maxMessages = -1, timeoutMs = -1] = [args.integer('max-messages'), args.integer('timeout-ms')];
   return {
     maxMessages: maxMessages === -1 ? Infinity : maxMessages,
     timeoutMs: timeoutMs < 0 ? Infinity : timeoutMs,
     ends: undefined,
-    until: undefined,
   };
 }
 
