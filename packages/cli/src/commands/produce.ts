@@ -1,25 +1,30 @@
 /**
- * `jackdaw produce`: produces one record per line of standard input or a file, or the same record --count times.
+ * `jackdaw produce`: produces one record per line of standard input or a file, the same record --count times, or tombstones.
  */
 import { createReadStream } from 'node:fs';
+import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipJsonSpace } from '@jackdaw/base';
 import { oldTimestampWarning, readRetentionConfigs, type Cluster, type RetentionConfigs } from '@jackdaw/client';
-import type { CompressionName, Delivery, ProducerOptions, ProducerRecord } from '@jackdaw/client';
+import type { CompressionName, Delivery, PartitionerName, ProducerOptions, ProducerRecord } from '@jackdaw/client';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { defineCommand, type Context } from '../command.ts';
 import { CommandError, describeFailure, exitCodes, MissingName, UsageError, type ExitCode } from '../failure.ts';
 import { expectTarget } from '../find-topic.ts';
 import { duration, flag, integer, repeated, text } from '../input/options.ts';
 import { jsonRecordParser, type JsonRecord } from '../input/json-records.ts';
+import { keyFieldReader, type KeyOfValue } from '../input/key-field.ts';
 import { eachLine, withoutByteOrderMark } from '../input/lines.ts';
 import { readerOptions, type ReaderOptions } from '../input/reader-options.ts';
 import { lineParser, parseHeader } from '../input/record-reader.ts';
+import { readTombstoneKeys, type TombstoneKey } from '../input/tombstone-keys.ts';
 import { jsonText } from '../output/output.ts';
 import { avroEncodingOption } from '../schema/decoder-options.ts';
 import { registryOption } from '../schema/registry-client.ts';
+import { SchemaDecoder } from '../schema/schema-decoder.ts';
 import { schemaArguments, schemaEncoder, type Encode } from '../schema/schema-encoder.ts';
 import { openSink, type ProduceSink } from '../produce-sink.ts';
+import { planTombstones } from '../produce-tombstones.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -27,12 +32,14 @@ export const command = defineCommand({
       .positional('topic', { type: 'string', describe: 'Name' })
       .option('topic', text('topic', 'Topic to write to, as in kafka-console-producer'))
       .option('key', { ...text('key', 'The key for all records'), alias: 'k' })
+      .option('key-field', text('key-field', 'Take the key from this field of the JSON value, such as id or customer.id'))
       .option('value', text('value', 'Send this value instead of reading standard input'))
       .option('header', { ...repeated('A header for all records, as name:value'), alias: 'H' })
       .option('partition', {
         ...integer('partition', 'Write to this partition instead of partitioning by key', { min: 0 }),
         alias: 'p',
       })
+      .option('partitioner', text('partitioner', 'Partition keys as this client does: java (default) or librdkafka'))
       .option('compression', {
         ...text('compression', 'none, gzip, snappy, lz4 or zstd'),
         alias: ['z', 'compression-codec'],
@@ -52,7 +59,7 @@ export const command = defineCommand({
         ...integer('count', 'With --value or --tombstone: the number of records to send', { min: 1 }),
         alias: 'n',
       })
-      .option('tombstone', flag('Send a null value for --key'))
+      .option('tombstone', flag('Delete --key, or the key on each line, in the partitions that hold it'))
       .option('linger', { ...duration('linger', 'How long to wait for a batch to fill'), default: '5ms' })
       .option('transactional-id', text('transactional-id', 'Write all records in one transaction with this transactional id'))
       .option('sync', flag('Wait for each acknowledgement before sending the next record'))
@@ -71,8 +78,16 @@ export const command = defineCommand({
     const topic = args.topic;
     if (topic === undefined) throw new MissingName('topic');
     expectFormatOptions(args);
+    const reader = readerOptions(args);
+    const fixedHeaders = (args.header ?? []).map(parseHeader);
+    // A cancellation of a scheduled record is routed by its id, and needs no key.
+    const isDeletingKeys = args.tombstone && !fixedHeaders.some(({ key }) => key === 'deliver-id');
+    const isReadingKeys = isDeletingKeys && args.key === undefined;
+    expectKeyOptions(args, reader, isReadingKeys);
+    const partitioner = partitionerNamed(args.partitioner ?? 'java');
     const hasFixedValue = args.tombstone || args.value !== undefined;
-    if (hasFixedValue && args.file !== undefined) context.out.warn('--file is ignored with --value or --tombstone');
+    if (hasFixedValue && !isReadingKeys && args.file !== undefined)
+      context.out.warn('--file is ignored with --value or --tombstone');
     if (args.tombstone && args.value !== undefined) context.out.warn('--value is ignored with --tombstone');
     if (!hasFixedValue && args.count !== undefined) context.out.warn('--count is ignored without --value or --tombstone');
     const cluster = await context.connect({ withCodecs: args.compression !== 'none' });
@@ -81,23 +96,53 @@ export const command = defineCommand({
     );
     const times = { lingerMs: Number(args.linger ?? 5), timeoutMs: context.timeoutMs };
     const options = producerOptions(args.compression ?? 'none', args.acks ?? 'all', times);
-    const producer = await openSink(cluster, { ...options, ...sizeOptions(context.properties) }, args['transactional-id']);
-    const reader = readerOptions(args);
+    const sinkOptions = { ...options, partitioner, ...sizeOptions(context.properties) };
     for (const warning of reader.warnings) context.out.warn(warning);
     const base = { topic, ...(args.partition === undefined ? {} : { partition: args.partition }) };
-    const encode = await schemaEncoder(context, topic, schemaArguments(args, reader.properties));
+    const schemas = schemaArguments(args, reader.properties);
+    const encode = await schemaEncoder(context, topic, schemas);
+    const hasKeySchema = schemas['key-schema'] !== undefined;
+    const keyOfValue = args['key-field'] === undefined ? null : keyFieldReader(args['key-field'], hasKeySchema);
+    const send = async (source: Sending['source']): Promise<ExitCode> => {
+      const producer = await openSink(cluster, sinkOptions, args['transactional-id']);
+      return sendAll(context, producer, { source, base, isSync: args.sync, rate: args.rate });
+    };
+    if (isDeletingKeys) {
+      const toKey = (text: Uint8Array): TombstoneKey => ({
+        text,
+        encoded: hasKeySchema ? encode?.({ key: text, value: null, headers: fixedHeaders }).key : undefined,
+      });
+      const keys =
+        args.key === undefined
+          ? await readTombstoneKeys(openInput(context, args.file, 'key'), context.signal, keyOfValue, toKey)
+          : [toKey(Buffer.from(args.key))];
+      const plan = await planTombstones(context, cluster, {
+        topic,
+        keys,
+        headers: fixedHeaders,
+        decoder: new SchemaDecoder(context, { ...schemas, 'any-schema': false }),
+        expectsSchemas: schemas['schema-registry'] !== 'off',
+        partition: args.partition,
+        hasPartitioner: args.partitioner !== undefined,
+      });
+      const exitCode = await send(repeatEach(context, plan.records, args.count ?? 1));
+      if (exitCode !== exitCodes.done) return exitCode;
+      if (context.out.isHumanReadable) for (const line of plan.report) context.out.note(line);
+      return plan.isIncomplete ? exitCodes.partial : exitCode;
+    }
+    const keepsPartitions = !args.repartition && (args.partition ?? args.partitioner ?? args['key-field']) === undefined;
     const source = records(context, {
       encode,
       ...reader,
-      partitionCount: args.repartition || args.partition !== undefined ? null : (await cluster.topic(topic)).partitions.length,
+      partitionCount: keepsPartitions ? (await cluster.topic(topic)).partitions.length : null,
       file: args.file,
       fixedKey: args.key,
-      fixedHeaders: (args.header ?? []).map(parseHeader),
+      keyOfValue,
+      fixedHeaders,
       value: args.tombstone ? null : args.value,
       count: args.count,
     });
-    const checked = args.format === 'json' ? withTimestampWarning(context, cluster, topic, source) : source;
-    return sendAll(context, producer, { source: checked, base, isSync: args.sync, rate: args.rate });
+    return send(args.format === 'json' ? withTimestampWarning(context, cluster, topic, source) : source);
   },
 });
 
@@ -117,6 +162,31 @@ function expectFormatOptions(args: Readonly<Record<string, unknown>>): void {
   const names = ['value', 'tombstone', 'count', 'key-separator', 'null-marker', 'reader-property'];
   const other = names.find(isGiven);
   if (other !== undefined) throw new UsageError(`--${other} cannot be combined with -f json, whose lines describe whole records`);
+}
+
+interface KeyArguments {
+  readonly key: string | undefined;
+  readonly 'key-field': string | undefined;
+  readonly partition: number | undefined;
+  readonly partitioner: string | undefined;
+}
+
+/** Rejects options that disagree about a record's key or its partition. */
+function expectKeyOptions(args: KeyArguments, reader: ReaderOptions, isReadingKeys: boolean): void {
+  if (args.partition !== undefined && args.partitioner !== undefined)
+    throw new UsageError('--partitioner cannot be combined with --partition');
+  const hasKeyInLine = reader.keySeparator !== undefined || reader.format?.includes('%k') === true;
+  if (args['key-field'] !== undefined && (args.key !== undefined || hasKeyInLine))
+    throw new UsageError('--key-field cannot be combined with --key, a key separator or %k, which also set the key');
+  if (isReadingKeys && (reader.keySeparator ?? reader.format ?? reader.headers ?? reader.nullMarker) !== undefined)
+    throw new UsageError('--tombstone reads one key per line, so it takes no separators or format', 'for JSON, use --key-field');
+}
+
+/** Also accepts the hashes' names, and those that librdkafka has for the two partitioners. */
+function partitionerNamed(name: string): PartitionerName {
+  if (['java', 'murmur2', 'murmur2_random'].includes(name)) return 'java';
+  if (['librdkafka', 'crc32', 'consistent_random'].includes(name)) return 'librdkafka';
+  throw new UsageError(`--partitioner: unknown partitioner "${name}"`, 'java (murmur2), or librdkafka (CRC-32)');
 }
 
 function producerOptions(compression: string, acks: string, times: { lingerMs: number; timeoutMs: number }): ProducerOptions {
@@ -155,6 +225,8 @@ interface Source extends ReaderOptions {
   readonly partitionCount: number | null;
   readonly file: string | undefined;
   readonly fixedKey: string | undefined;
+  /** Set by `--key-field`. */
+  readonly keyOfValue: KeyOfValue | null;
   readonly fixedHeaders: readonly { readonly key: string; readonly value: string }[];
   /** The fixed value for every record, or null for tombstones. Undefined if records are read from input lines. */
   readonly value: string | null | undefined;
@@ -194,17 +266,14 @@ const lineWarnings = [
 async function* records(context: Context, source: Source): AsyncGenerator<InputRecord, void> {
   const encode: Encode = source.encode ?? ((record) => record);
   if (source.value !== undefined) {
-    const record = encode({ headers: source.fixedHeaders, key: source.fixedKey ?? null, value: source.value });
-    for (let i = 0; i < (source.count ?? 1) && !context.signal.aborted; i++) yield { record, line: null };
+    const key = source.keyOfValue?.(source.value) ?? source.fixedKey ?? null;
+    yield* repeatEach(context, [encode({ headers: source.fixedHeaders, key, value: source.value })], source.count ?? 1);
     return;
   }
   const parse: (line: Buffer) => JsonRecord =
     source.format === 'json' ? jsonRecordParser(source.partitionCount) : lineParser(source);
-  if (source.file === undefined && context.stdin.isTTY) context.out.note('type one record per line; press Ctrl-D to finish');
-  const input = source.file === undefined ? context.stdin : createReadStream(source.file);
-  const hasParts = [source.keySeparator, source.format, source.headers, source.encode ?? undefined].some(
-    (part) => part !== undefined,
-  );
+  const input = openInput(context, source.file, 'record');
+  const hasParts = (source.keySeparator ?? source.format ?? source.headers ?? source.encode ?? source.keyOfValue) !== null;
   const warnings = new Set(source.format === 'json' || (source.file === undefined && context.stdin.isTTY) ? [] : lineWarnings);
   let number = 0;
   for await (const bytes of eachLine(input, context.signal, hasParts ? withoutByteOrderMark : undefined)) {
@@ -216,11 +285,22 @@ async function* records(context: Context, source: Source): AsyncGenerator<InputR
     for (const warning of warnings)
       if (warning.applies(line, number) && warnings.delete(warning)) context.out.warn(`line ${number} ${warning.text}`);
     const record = atLine(number, () => {
-      const { headers, key, value, ...position } = parse(line);
-      return { ...position, ...encode({ headers: [...source.fixedHeaders, ...headers], key: source.fixedKey ?? key, value }) };
+      const { headers, key: keyInLine, value, ...position } = parse(line);
+      const key = source.keyOfValue?.(value) ?? source.fixedKey ?? keyInLine;
+      return { ...position, ...encode({ headers: [...source.fixedHeaders, ...headers], key, value }) };
     });
     yield { record, line: number };
   }
+}
+
+function* repeatEach({ signal }: Context, fixed: readonly InputRecord['record'][], count: number): Generator<InputRecord, void> {
+  for (const record of fixed) for (let i = 0; i < count && !signal.aborted; i++) yield { record, line: null };
+}
+
+function openInput({ stdin, out }: Context, file: string | undefined, content: 'record' | 'key'): Readable {
+  if (file !== undefined) return createReadStream(file);
+  if (stdin.isTTY) out.note(`type one ${content} per line; press Ctrl-D to finish`);
+  return stdin;
 }
 
 /** Passes the records on, and warns once, before the first record that retention would delete. */
@@ -263,7 +343,7 @@ function atLine<T>(number: number, parse: () => T): T {
 }
 
 interface Sending {
-  readonly source: AsyncIterable<InputRecord>;
+  readonly source: AsyncIterable<InputRecord> | Iterable<InputRecord>;
   readonly base: Pick<ProducerRecord, 'topic' | 'partition'>;
   readonly isSync: boolean;
   readonly rate: number | undefined;

@@ -2,9 +2,10 @@
  * Parses the lines that `consume -f json` prints back into records, for `produce -f json`. Lines from other tools may
  * also have JSON as the key or value, and a timestamp as text.
  */
-import { assert, endOfJsonToken, JsonByte, parseTimestamp, skipJsonSpace } from '@jackdaw/base';
+import { JsonByte, parseTimestamp, skipJsonSpace } from '@jackdaw/base';
 import type { ProducerRecord } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
+import { sourceOfField } from './json-fields.ts';
 
 export type JsonRecord = Omit<ProducerRecord, 'topic'> & Required<Pick<ProducerRecord, 'key' | 'headers'>>;
 
@@ -72,33 +73,6 @@ function parseObject(line: Uint8Array): Fields {
 /** Whether a key or value is JSON to be sent as written, and not one of the forms that `parseData` decodes. */
 function isJson(data: unknown): boolean {
   return data !== null && typeof data !== 'string' && !(isObject(data) && Object.keys(data).join() === 'base64');
-}
-
-/** Returns a top-level field of a valid JSON object as written. Serializing the parsed value would round its numbers. */
-function sourceOfField(line: Uint8Array, name: string): Uint8Array {
-  let source = line.subarray(0, 0);
-  // Each iteration starts at the brace or comma before a field. As in `JSON.parse`, the last field of a name counts.
-  for (let at = line.indexOf(JsonByte.openBrace); line[at] !== JsonByte.closeBrace;) {
-    const nameEnd = endOfValue(line, at + 1);
-    const start = skipJsonSpace(line, skipJsonSpace(line, nameEnd) + 1);
-    const end = endOfValue(line, start);
-    if (JSON.parse(decoder.decode(line.subarray(at + 1, nameEnd))) === name) source = line.subarray(start, end);
-    at = skipJsonSpace(line, end);
-  }
-  return source;
-}
-
-function endOfValue(json: Uint8Array, start: number): number {
-  let at = start;
-  let depth = 0;
-  do {
-    at = skipJsonSpace(json, at);
-    if (json[at] === JsonByte.openBrace || json[at] === JsonByte.openBracket) depth++;
-    else if (json[at] === JsonByte.closeBrace || json[at] === JsonByte.closeBracket) depth--;
-    at = endOfJsonToken(json, at);
-    assert(at > 0, 'the line has been parsed as JSON');
-  } while (depth > 0);
-  return at;
 }
 
 function parseTime(time: unknown): number {
