@@ -81,3 +81,25 @@ test('a group with the consumer protocol is slow too', async () => {
     return (await attentionFor(groupId))?.isSlow;
   });
 });
+
+test('a group is not stuck in a topic that it never commits, unless it has committed nothing at all', async () => {
+  for (const topic of ['rides', 'changelog']) await cluster.createTopic(topic, { partitions: 1 });
+  for (const topic of ['rides', 'changelog']) await cluster.produce(topic, ['record']);
+  const client = await cluster.client();
+  const join = {
+    memberId: 'member',
+    rebalanceTimeoutMs: 60_000,
+    subscribedTopicNames: ['rides', 'changelog'],
+    topicPartitions: [],
+  };
+  await commitOffsets(client, 'stats', { offsets: [{ topic: 'rides', partition: 0, offset: 1 }] });
+  for (const groupId of ['stats', 'blocked']) {
+    const coordinator = await client.coordinatorOf('group', groupId);
+    assert.equal(
+      (await client.callNode(coordinator, apis.consumerGroupHeartbeat, { ...join, groupId, memberEpoch: 0 })).errorCode,
+      0,
+    );
+  }
+  await until('the blocked group', async () => (await attentionFor('blocked'))?.hasMembers === true);
+  assert.equal(await attentionFor('stats'), undefined);
+});

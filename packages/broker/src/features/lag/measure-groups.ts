@@ -58,11 +58,22 @@ export async function measureGroups(
     const partitions = byGroup[i] ?? [];
     // A queue is not stalled while a job runs, however long. Jobs in its other partitions may be waiting for the same worker.
     if (isShare && partitions.some((one) => one.hasRunningJob && one.topic === id)) for (const one of partitions) one.endStall();
+    if (hasMembers && !isShare) for (const one of inUncommittedTopics(partitions)) one.endStall();
     const group = { id, isShare, hasMembers, hasKnownTopics, partitions, wallMs, monotonicMs };
     if (hasMembers && !isShare) markWaitingPartitions(group, findOwners);
     measured.push(group);
   }
   return measured;
+}
+
+/**
+ * Returns the partitions of the topics in which a group has never committed, if it has committed in another. Stream processors
+ * such as Quix Streams subscribe to their changelogs only to be assigned them, and are not stuck there.
+ */
+function inUncommittedTopics(partitions: readonly PartitionLag[]): PartitionLag[] {
+  const committed = new Set<string>();
+  for (const { topic, offset } of partitions) if (offset >= 0) committed.add(topic);
+  return committed.size === 0 ? [] : partitions.filter(({ topic }) => !committed.has(topic));
 }
 
 /** Finds a partition in the previous measurement, where it usually has the same index. */
