@@ -144,6 +144,11 @@ export function supportsCompleteMoves(image: Pick<ImageContents, 'features'>): b
   return jackdawLevel(image) >= recopyLevel;
 }
 
+/** Whether share groups read only committed records by default. A broker of 0.8.0 would deliver the others too. */
+export function supportsCommittedShareReads(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= recopyLevel;
+}
+
 /** Returns why a node does not support a feature level, or null if it does. An unknown feature is supported at level 0. */
 export function reasonNotSupported(
   node: string,

@@ -43,6 +43,7 @@ export {
   supportsOffsetJumps,
   supportsStoreRecords,
   supportsRecopy,
+  supportsCommittedShareReads,
   supportsCompleteMoves,
   supportsIdPartitioning,
   supportsUnscheduledSearch,

@@ -24,7 +24,7 @@ import { apis, ErrorCode, growsWithClusterKey, promotedFromKey } from '@jackdaw/
 import type { DescribeConfigsRequest, DescribeConfigsResponseDraft } from '@jackdaw/protocol';
 import { to } from '../core/security/access-guard.ts';
 import type { ElementRule } from './dispatch/access-rules.ts';
-import { backoffModeKey, defaultBackoffMode } from '../core/groups/share-groups.ts';
+import { defaultAtLowerLevel } from '../core/groups/share-groups.ts';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { describeLoggers } from './shared/broker-loggers.ts';
 import { intOf } from './shared/config-alterations.ts';
@@ -155,14 +155,16 @@ function entriesOf(
   if (described.type === 'topic' && configurationKeys?.includes(growsWithClusterKey) === true)
     entries.push(growthEntry(broker.image().topicByName(resourceName)?.growsWithCluster === true));
   return entries.map((entry) =>
-    described.type === 'group' ? withBackoffDefault(broker, entry) : withAppliedValue(broker, described.type, entry),
+    described.type === 'group' ? withGroupDefault(broker, entry) : withAppliedValue(broker, described.type, entry),
   );
 }
 
-/** The default of a share group's backoff mode depends on `share.version`. */
-function withBackoffDefault(broker: BrokerServices, entry: ConfigEntry): ConfigEntry {
-  const isDefault = entry.name === backoffModeKey && entry.configSource === configSources.defaultConfig;
-  return isDefault ? { ...entry, value: defaultBackoffMode(broker.image()) } : entry;
+/** Some defaults of a share group depend on the feature levels. */
+function withGroupDefault(broker: BrokerServices, entry: ConfigEntry): ConfigEntry {
+  const value = defaultAtLowerLevel(entry.name, broker.image());
+  if (value === null) return entry;
+  const synonyms = entry.synonyms.map((one) => (one.source === configSources.defaultConfig ? { ...one, value } : one));
+  return { ...entry, synonyms, value: entry.configSource === configSources.defaultConfig ? value : entry.value };
 }
 
 /** The partitions of a growing topic differ. The largest count gives the highest minimum ISR size that is in force. */

@@ -90,8 +90,9 @@ share.delivery.rate.limit int 0 >=0 cluster medium
   Maximum number of deliveries from a topic per interval, divided evenly among its partitions. 0 means no limit.
 share.heartbeat.interval.ms int 5000 >=1 cluster medium
   Heartbeat interval for members of the share group.
-share.isolation.level string read_uncommitted {read_committed,read_uncommitted} cluster medium
-  Whether the share group receives records from open and aborted transactions.
+share.isolation.level string read_committed {read_committed,read_uncommitted} cluster medium
+  Whether the share group receives records from open and aborted transactions. Below jackdaw.version 8, the default is
+  read_uncommitted, as in Kafka.
 share.partition.max.record.locks int 2000 >=100 cluster medium
   Maximum number of records per partition that the share group may have acquired at once.
 share.record.lock.duration.ms int 30000 >=1000 cluster medium

@@ -308,7 +308,7 @@ test('DescribeConfigs of a group falls back to the broker config or the built-in
   assert.equal(byName.get('consumer.session.timeout.ms')?.value, '50000');
   assert.equal(byName.get('consumer.session.timeout.ms')?.configSource, 4);
   assert.deepEqual(byName.get('share.isolation.level')?.synonyms, [
-    { name: 'share.isolation.level', value: 'read_uncommitted', source: 5 },
+    { name: 'share.isolation.level', value: 'read_committed', source: 5 },
   ]);
 });
 

@@ -8,6 +8,7 @@ import {
   groupNumber,
   groupOverride,
   shareVersionFeature,
+  supportsCommittedShareReads,
   type ConfigView,
   type MetadataImage,
 } from '@jackdaw/metadata';
@@ -24,11 +25,11 @@ export function hasDeadLetters(image: MetadataImage): boolean {
   return (image.features.get(shareVersionFeature) ?? 0) > 1;
 }
 
-export const backoffModeKey = 'share.release.backoff.mode';
-
-/** Below `share.version` 2, a group without configs behaves as it does in Kafka. */
-export function defaultBackoffMode(image: MetadataImage): 'exponential' | 'off' {
-  return hasDeadLetters(image) ? 'exponential' : 'off';
+/** Returns Kafka's default of a group config if the feature level does not allow Jackdaw's own yet, and otherwise null. */
+export function defaultAtLowerLevel(name: string, image: MetadataImage): string | null {
+  if (name === 'share.release.backoff.mode' && !hasDeadLetters(image)) return 'off';
+  if (name === 'share.isolation.level' && !supportsCommittedShareReads(image)) return 'read_uncommitted';
+  return null;
 }
 
 /** A share group's settings for record delivery. */
@@ -78,9 +79,10 @@ export function shareGroupConfigs(image: () => MetadataImage, view: ConfigView):
 /** Returns the group's current delivery settings. They are dynamic, so do not keep the result. */
 export function shareGroupConfigOf(groupId: string, image: MetadataImage, view: ConfigView): ShareGroupRecordsConfig {
   const overrides = image.overridesOf(configResourceTypes.group, groupId);
-  const text = (name: string): string => groupOverride(name, overrides) ?? groupConfigKeys.get(name)?.defaultValue ?? '';
+  const text = (name: string): string =>
+    groupOverride(name, overrides) ?? defaultAtLowerLevel(name, image) ?? groupConfigKeys.get(name)?.defaultValue ?? '';
   const longestBackoffMs = view.number('group.share.max.release.backoff.ms');
-  const backoff = groupOverride(backoffModeKey, overrides) ?? defaultBackoffMode(image);
+  const backoff = text('share.release.backoff.mode');
   // As in Kafka, an empty name disables dead letters.
   const deadLetterTopic = groupOverride(deadLetterTopicKey, overrides) ?? defaultDeadLetterTopic;
   const rateLimit = Number(text('share.delivery.rate.limit'));

@@ -8,6 +8,7 @@ import { CommandError, UsageError } from '../../failure.ts';
 import { flag, repeated } from '../../input/options.ts';
 import { metadataVersionName } from '../../metadata-versions.ts';
 import { describeMinIsrUpgrade, unsetMinIsrLevel } from '../../min-isr-upgrade.ts';
+import { keepShareIsolation } from '../../share-isolation-upgrade.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -51,25 +52,29 @@ async function upgrade(context: Context, requested: readonly string[], isDryRun:
     });
   }
   if (chosen.length === 0) return context.out.note('every feature is at the highest level that all brokers support');
-  const effects = await describeEffects(cluster, features, chosen);
+  const effects = raisesTo(unsetMinIsrLevel, features, chosen) ? await prepareLevel8(cluster, isDryRun) : [];
   await updateFeatures(cluster, chosen, { validateOnly: isDryRun });
   const levels = chosen.map(({ name, level }) => `${name} ${level}`).join(', ');
   context.out.note(isDryRun ? `can be raised: ${levels}` : `raised: ${levels}`);
   for (const effect of effects) context.out.note(effect);
 }
 
-/** Returns the changes to configs that the new levels bring. A user who may raise levels need not be allowed to read configs. */
-async function describeEffects(
-  cluster: Cluster,
+function raisesTo(
+  level: number,
   features: readonly FeatureDescription[],
   chosen: readonly { name: string; level: number }[],
-): Promise<string[]> {
+): boolean {
   const [before, after] = [features, chosen].map((levels) => levels.find(({ name }) => name === 'jackdaw.version')?.level ?? 0);
-  if ((before ?? 0) >= unsetMinIsrLevel || (after ?? 0) < unsetMinIsrLevel) return [];
+  return (before ?? 0) < level && (after ?? 0) >= level;
+}
+
+/** Returns the changes to configs that level 8 brings. A user who may raise levels need not be allowed to read configs. */
+async function prepareLevel8(cluster: Cluster, isDryRun: boolean): Promise<string[]> {
   const effects = await describeMinIsrUpgrade(cluster).catch((error: unknown) => [
     `a cluster-wide min.insync.replicas=1 becomes unset; whether this cluster has one is unknown: ${errorMessageOf(error)}`,
   ]);
-  return effects.map((effect) => `at level ${unsetMinIsrLevel}, ${effect}`);
+  const shareEffects = await keepShareIsolation(cluster, { validateOnly: isDryRun });
+  return [...effects, ...shareEffects].map((effect) => `at level ${unsetMinIsrLevel}, ${effect}`);
 }
 
 function isBehind({ level, maxSupported }: FeatureDescription): boolean {
