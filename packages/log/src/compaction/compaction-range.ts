@@ -23,7 +23,7 @@ export interface CompactionRange {
   readonly end: Offset;
   /** The dirty ratio, from 0 to 1: the fraction of the bytes below `end` that have not been compacted. */
   readonly dirtyRatio: number;
-  /** True if some records have been left uncompacted for longer than `max.compaction.lag.ms`. */
+  /** True if records have been left uncompacted, or tombstones unexpired, for longer than `max.compaction.lag.ms`. */
   readonly isOverdue: boolean;
   /** If set, keys are ignored, and only the first segment's records below this offset are removed (segment-trim.ts). */
   readonly dropBelow?: Offset;
@@ -47,7 +47,10 @@ export function isCompactionDue(config: LogConfig, { dirtyRatio, isOverdue }: Co
   return isOverdue || dirtyRatio > config.minCleanableDirtyRatio;
 }
 
-/** Measures the sealed segments below `limit` that `min.compaction.lag.ms` does not protect. Returns null if none is dirty. */
+/**
+ * Measures the sealed segments below `limit` that `min.compaction.lag.ms` does not protect. Returns null if none is dirty, unless
+ * their tombstones are overdue.
+ */
 export function dirtySection({ segments, config }: SegmentedLog, nowMs: number, limit: Offset): DirtySection | null {
   if (!config.isCompact) return null;
   const { compactedOffset } = segments;
@@ -69,9 +72,11 @@ export function dirtySection({ segments, config }: SegmentedLog, nowMs: number, 
     else cleanBytes += segment.sizeBytes;
     if (isDirty) overdueMs = Math.max(overdueMs, nowMs - segment.createdMs - config.maxCompactionLagMs);
   }
-  if (dirtyBytes === 0) return null;
+  // Without new records, no other compaction would remove the tombstones, and their keys would stay forever.
+  const hasOverdueTombstones = isKnown && end >= firstDirty && nowMs - segments.deleteHorizonMs > config.maxCompactionLagMs;
+  if (dirtyBytes === 0 && !(hasOverdueTombstones && cleanBytes > 0)) return null;
   const dirtyRatio = dirtyBytes / (cleanBytes + dirtyBytes);
-  return { firstDirty, end, dirtyRatio, isOverdue: overdueMs > 0, cleanBytes, dirtyBytes, overdueMs };
+  return { firstDirty, end, dirtyRatio, isOverdue: overdueMs > 0 || hasOverdueTombstones, cleanBytes, dirtyBytes, overdueMs };
 }
 
 function isTooNew(segment: Segment, { minCompactionLagMs }: LogConfig, nowMs: number): boolean {

@@ -95,6 +95,8 @@ export type CompactionResult =
   | { readonly kind: 'unreadable'; readonly baseOffset: Offset };
 
 const minReadBytes = 1 << 20;
+/** How long an expiry that waits for a follower is postponed, so that an idle log is not rewritten in every round. */
+const expiryRetryMs = 60_000;
 /** For a single batch, the offset map may exceed `maxKeys` up to the capacity of the default `log.cleaner.dedupe.buffer.size`. */
 const maxBatchKeys = 4 << 20;
 const maxDecompressedBytesPerSlice = 4 << 20;
@@ -147,6 +149,8 @@ class Compaction {
   #expiredEnd: Offset = 0;
   /** The transactions that the current group's producer snapshot has open, until their markers. Null until the first marker. */
   #openInSnapshot: { readonly offset: Offset; readonly producerIds: Set<number> } | null = null;
+  /** The earliest expiry among the tombstones and markers that were kept. */
+  #deleteHorizonMs = Infinity;
   /** The expected value of `#changes`. */
   #knownChanges: number;
   #readBytes = minReadBytes;
@@ -204,7 +208,7 @@ class Compaction {
     const blockingRecords = await this.#buildOffsetMap(this.#options.maxKeys);
     // Compaction advances by whole batches. If not even the first one fits into the offset map, retry with a larger map.
     if (this.#mappedEnd === start && blockingRecords > 0) await this.#buildOffsetMap(Math.min(blockingRecords, maxBatchKeys));
-    if (this.#mappedEnd === start) return interrupted;
+    if (this.#mappedEnd === start && start < this.#range.end) return interrupted;
     let bytesBefore = 0;
     let bytesAfter = 0;
     let groups = groupSegments(this.#log, this.#mappedEnd);
@@ -222,6 +226,7 @@ class Compaction {
     }
     this.#log.segments.compactedOffset = this.#mappedEnd;
     this.#log.segments.hasUnconfirmedCompaction = false;
+    this.#log.segments.deleteHorizonMs = this.#deleteHorizonMs;
     sometimes('log: compacted');
     return { kind: 'compacted', bytesBefore, bytesAfter, mappedKeys: this.#offsetMap.size };
   }
@@ -365,6 +370,7 @@ class Compaction {
       if (isExpiring && kept !== batch) this.#expiredEnd = batchLastOffset(batch, 0) + 1;
       if (kept === null) file.drop(batch, isExpiring || mayHaveExpired(batch, this.#codecs));
       else file.add(kept);
+      if (kept !== null && !isExpiring && hasDeleteHorizon(kept, 0)) this.#noteHorizon(batchBaseTimestamp(kept, 0));
       return true;
     };
     try {
@@ -386,6 +392,11 @@ class Compaction {
       throw error;
     }
     return file.sizeBytes;
+  }
+
+  #noteHorizon(horizonMs: number): void {
+    const { nowMs } = this.#options;
+    this.#deleteHorizonMs = Math.min(this.#deleteHorizonMs, horizonMs >= nowMs ? horizonMs : nowMs + expiryRetryMs);
   }
 
   get #expiryLimit(): Offset {

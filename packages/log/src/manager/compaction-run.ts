@@ -91,6 +91,7 @@ async function dueLogs(run: CompactionRound): Promise<PartitionLog[]> {
     if (slices.isOver) await new Promise<void>(slices.next);
     if (!log.config.isCompact || !run.mayCompact(log)) continue;
     if (log.upkeep.lacksCreationTimes) await run.guard(log, () => log.upkeep.readCreationTimes());
+    log.upkeep.rollIfOverdue(nowMs);
     const range = log.upkeep.compactionRange(nowMs, run.cleanupLimitOf(log));
     if (range !== null && isCompactionDue(log.config, range)) due.push({ log, dirtyRatio: range.dirtyRatio });
   }

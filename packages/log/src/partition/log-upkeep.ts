@@ -14,6 +14,7 @@ import { readCreationTimes } from '../recovery/creation-times.ts';
 import { retainLog } from './log-retention.ts';
 import { salvageableEndOffset, salvageLog } from './log-salvage.ts';
 import type { MaintainedLog } from './maintained-log.ts';
+import { isOverdueForCompaction } from './rolling.ts';
 import { repairSegment, type RepairResult } from './segment-repair.ts';
 
 export class LogUpkeep {
@@ -68,6 +69,19 @@ export class LogUpkeep {
       await readCreationTimes(segments, () => status.isOver || status.isClosing);
     } catch (error) {
       // The cleaner's next round retries. The segment may have been deleted during the read.
+      if (!(error instanceof StorageError)) throw error;
+    }
+  }
+
+  /** Rolls the active segment if its records are due for compaction, which an idle log would otherwise never do. */
+  rollIfOverdue(nowMs: number): void {
+    const { current } = this.#log;
+    const { status, isMoving, isCopying, hasSalvage } = current;
+    if (status.isOver || status.isClosing || isMoving || isCopying || hasSalvage || this.#repairing !== null) return;
+    try {
+      if (isOverdueForCompaction(current, nowMs)) this.#log.roll(current.clock.wallMs());
+    } catch (error) {
+      // The cleaner's next round retries after a full disk. A failed disk has already gone offline.
       if (!(error instanceof StorageError)) throw error;
     }
   }

@@ -68,6 +68,11 @@ export function rollIfFull(
   rollAt(log, fromLogEnd ? segments.endOffset : group.baseOffset, nowMs);
 }
 
+/** Whether the active segment must be rolled without an append, so that `max.compaction.lag.ms` holds for its records. */
+export function isOverdueForCompaction(log: RollingLog, nowMs: number): boolean {
+  return nowMs - log.segments.active.createdMs > log.config.maxCompactionLagMs && mayRoll(log, nowMs);
+}
+
 function mayRoll({ segments, producers, smallRolls }: RollingLog, nowMs: number): boolean {
   const { sizeBytes, createdMs } = segments.active;
   const { producerCount } = producers;

@@ -56,6 +56,8 @@ export class SegmentList {
    * ones since then.
    */
   hasUnconfirmedCompaction = false;
+  /** The earliest time at which a tombstone or marker below `compactedOffset` expires. It is 0 until a compaction has looked. */
+  deleteHorizonMs = 0;
   /** The base offset of the first corrupt batch that a read encountered, or null. */
   corruptOffset: Offset | null = null;
   /** Counts truncations and segment deletions. If it changes during a read, the result may be stale. */

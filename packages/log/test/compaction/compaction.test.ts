@@ -666,3 +666,40 @@ test('a log has no backlog while it is below its dirty ratio or within min.compa
   assert.deepEqual(backlogAt(5_000), { ...dirty, overdueMs: 0, pendingBytes: 0 });
   assert.deepEqual(backlogAt(7_000), { ...dirty, overdueMs: 2_000, pendingBytes: batch.length });
 });
+
+test('max.compaction.lag.ms removes the value and then the tombstone from an idle log, and then leaves it alone', async () => {
+  const opened = await openTestLog(new MemoryFs(), {
+    ...cold,
+    settings: { ...settings, maxCompactionLagMs: 5_000, deleteRetentionMs: 1_000 },
+  });
+  const { log } = opened;
+  append(
+    log,
+    pairs([
+      ['ada', 'secret'],
+      ['bob', 'kept'],
+    ]),
+  );
+  append(log, pairs([['ada', null]]));
+  const recordsAfter = async (ms: number) => {
+    log.upkeep.rollIfOverdue(startMs + ms);
+    const result = await compact(opened, { nowMs: startMs + ms });
+    return [result?.kind, ...(await recordsOf(log)).map(({ key, value }) => `${key}=${value}`)];
+  };
+  assert.deepEqual(await recordsAfter(5_000), [undefined, 'ada=secret', 'bob=kept', 'ada=null']);
+  assert.deepEqual(await recordsAfter(5_001), ['compacted', 'bob=kept', 'ada=null']);
+  assert.deepEqual(await recordsAfter(11_001), [undefined, 'bob=kept', 'ada=null']);
+  assert.deepEqual(await recordsAfter(11_002), ['compacted', 'bob=kept']);
+  assert.deepEqual(await recordsAfter(dayMs), [undefined, 'bob=kept']);
+  assert.equal(log.current.segments.count, 2);
+});
+
+test('without max.compaction.lag.ms, an idle log is neither rolled nor compacted again', async () => {
+  const opened = await openTestLog(new MemoryFs(), cold);
+  append(opened.log, pairs([['ada', null]]));
+  await seal(opened);
+  await compact(opened);
+  append(opened.log, pairs([['bob', null]]));
+  opened.log.upkeep.rollIfOverdue(startMs + 1_000 * dayMs);
+  assert.equal(await compact(opened, { nowMs: startMs + 1_000 * dayMs }), null);
+});

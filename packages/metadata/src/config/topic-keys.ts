@@ -113,8 +113,8 @@ index.interval.bytes int 4096 >=0 cluster medium
 leader.replication.throttled.replicas list '' @throttled-replicas cluster medium
   Replicas to which leader.replication.throttled.rate applies, as partition:broker pairs, or * for all.
 max.compaction.lag.ms long 9223372036854775807 >=1 cluster medium
-  Maximum time that a record remains uncompacted, regardless of the dirty ratio. The next append rolls the active segment if
-  necessary, so the last records of an idle partition stay uncompacted.
+  Maximum time that a record remains uncompacted, and that a tombstone outlives delete.retention.ms, regardless of the
+  dirty ratio. It also holds for a partition that gets no more writes.
 max.decompressed.message.bytes int 104857600 1..2147483639 cluster medium
   Maximum decompressed size of a record, or of a whole batch if the topic is compacted, recompresses, validates schemas or
   schedules records. Kafka's default is 2147483639. A value above the broker's jackdaw.max.batch.bytes acts like that limit.

@@ -86,6 +86,10 @@ export class PointChain {
     const slices = new Slices('backup', this.#broker);
     const kept = new Map<string, TrackedPartition>();
     const entries: CutEntry[] = [];
+    const { view } = this.#broker;
+    // Uploading a partition again once per retention period at most doubles the space that it takes in the store.
+    const oldSequence =
+      this.nextSequence - view.number('jackdaw.backup.retention.ms') / view.number('jackdaw.backup.interval.ms');
     const mayMissTombstones = this.#hasTombstoneRetentionChanged;
     this.#hasTombstoneRetentionChanged = false;
     for (const reported of partitions) {
@@ -99,6 +103,8 @@ export class PointChain {
         : reported;
       const config = this.#broker.topicConfigs.of(cut.topicName);
       tracked.onCut(cut, config);
+      if (config.isCompacting && config.maxCompactionLagMs < Number.MAX_SAFE_INTEGER)
+        tracked.forgetErasedRecords(cut, oldSequence);
       if (mayMissTombstones) tracked.distrustCompaction();
       kept.set(key, tracked);
       entries.push({ tracked, cut, config });

@@ -80,6 +80,15 @@ export class TrackedPartition implements PartitionBackup {
     if (config.isCompacting && sizeOfExtents(this.extents) > 2 * cut.sizeBytes + compactionSlackBytes) this.extents = [];
   }
 
+  /**
+   * Drops all extents if they may have records that compaction has erased from the log, and one was uploaded for the point
+   * `oldSequence` or earlier. Without that, every new point would refer to the erased records until the backup had doubled.
+   */
+  forgetErasedRecords(cut: CutPartition, oldSequence: number): void {
+    const isOld = this.extents.some(({ bundle }) => bundle.sequence <= oldSequence);
+    if (isOld && sizeOfExtents(this.extents) !== cut.sizeBytes) this.extents = [];
+  }
+
   /** Returns the next offset range to upload, or null once the uploaded extents reach the cut's end offset. */
   nextRange(cut: CutPartition, config: CompactionConfig, cutMs: number, nowMs: number): UploadRange | null {
     const { topicId, partition, leaderEpoch, endOffset: toOffset } = cut;

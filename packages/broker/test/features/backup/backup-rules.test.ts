@@ -282,3 +282,15 @@ test('closing the store ends the retries and their backoff, so that a command ca
   await assert.rejects(folder.readHeader(1), /the store is closed/);
   assert.equal(pendingTimers, 0);
 });
+
+test('a partition is uploaded again to forget erased records only if it has changed and its backup is old', () => {
+  const bundle = { sequence: 5, id: 1, sizeBytes: 200 };
+  const backup = partitionOf([extentIn(bundle, 0), extentIn(bundle, 10)]);
+  const keptOf = (sizeBytes: number, oldSequence: number): number => {
+    const tracked = new TrackedPartition(backup, 0);
+    const cut = { ...backup, topicName: 'kv', isTierLost: false, arrivalMarks: [], leaderId: 1, endOffset: 20, sizeBytes };
+    tracked.forgetErasedRecords(cut, oldSequence);
+    return tracked.extents.length;
+  };
+  assert.deepEqual([keptOf(200, 5), keptOf(190, 4), keptOf(190, 5), keptOf(203, 5)], [2, 2, 0, 0]);
+});
