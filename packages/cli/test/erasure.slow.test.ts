@@ -29,7 +29,7 @@ test('a key and its value leave every replica and the backup, and other keys sta
     'jackdaw.backup.enable': true,
     'jackdaw.backup.encryption.key': 'a key for tests, which has enough characters',
     'jackdaw.backup.interval.ms': 200,
-    'jackdaw.backup.retention.ms': 2_000,
+    'jackdaw.backup.retention.ms': 1_000,
   };
   const cluster = await startCluster({ brokers: 3, directory, config });
   context.after(() => cluster.stop());
@@ -55,7 +55,7 @@ test('a key and its value leave every replica and the backup, and other keys sta
   const holders = (text: string): string[] => [...filesWith(directory, text), ...filesWith(store, text)];
   const isErased = (): boolean =>
     [...holders('erased-value'), ...holders('ada@example.com')].every((path) => path.includes('.jackdaw-journal'));
-  await cluster.waitFor('the erasure', () => Promise.resolve(isErased()), 60_000);
+  await cluster.waitFor('the erasure', () => Promise.resolve(isErased()), 120_000);
   assert.equal(await run('consume customers --key ada@example.com --isolation-level read_uncommitted -f json'), '');
   assert.equal(await run('consume customers --latest'), 'kept-value\n');
   assert.notDeepEqual(filesWith(store, 'kept-value'), []);

@@ -184,6 +184,7 @@ export class BackupLeader {
         nowMs: retentionNowMs(),
         windowMs: view.number('jackdaw.backup.retention.ms'),
         needed: chain.bundles(),
+        onOldestPoint: (sequence) => (chain.oldestSequence = sequence),
         shouldContinue: () => !this.#isClosed && this.#broker.image().storeState.foreignObject === null,
       });
       const [first] = (this.#missingBundles = missing);

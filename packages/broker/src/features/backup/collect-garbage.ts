@@ -18,6 +18,8 @@ export interface Collection {
   /** The bundles of the newest point. */
   readonly needed: ReadonlySet<Bundle>;
   readonly shouldContinue: () => boolean;
+  /** Gets the number of the last point before the window, or 0. */
+  readonly onOldestPoint?: (sequence: number) => void;
 }
 
 export interface CollectionResult {
@@ -35,6 +37,7 @@ export async function collectGarbage(collection: Collection): Promise<Collection
   const { folder, needed, shouldContinue } = collection;
   const header = await lastExpiredPoint(collection);
   const oldestSequence = header?.sequence ?? 0;
+  collection.onOldestPoint?.(oldestSequence);
   const deletions = new Deletions((key) => folder.retrying(() => folder.store.delete(key)));
   const canContinue = (): boolean => shouldContinue() && !deletions.isStoreDown;
   /** The newest expired point that is still in the store. It may need any bundle up to its number. */

@@ -32,6 +32,8 @@ export class PointChain {
   newest: PointHeader | null = null;
   /** Whether the last look at the store found no restore point, although the cluster has made some. */
   arePointsMissing = false;
+  /** The number of the last point before the backup window, as of the latest garbage collection. It is 0 if there is none. */
+  oldestSequence = 0;
   readonly #broker: BackupBroker;
   #head: ListedPoint | null = null;
   #partitions = new Map<string, TrackedPartition>();
@@ -86,10 +88,6 @@ export class PointChain {
     const slices = new Slices('backup', this.#broker);
     const kept = new Map<string, TrackedPartition>();
     const entries: CutEntry[] = [];
-    const { view } = this.#broker;
-    // Uploading a partition again once per retention period at most doubles the space that it takes in the store.
-    const oldSequence =
-      this.nextSequence - view.number('jackdaw.backup.retention.ms') / view.number('jackdaw.backup.interval.ms');
     const mayMissTombstones = this.#hasTombstoneRetentionChanged;
     this.#hasTombstoneRetentionChanged = false;
     for (const reported of partitions) {
@@ -103,8 +101,9 @@ export class PointChain {
         : reported;
       const config = this.#broker.topicConfigs.of(cut.topicName);
       tracked.onCut(cut, config);
+      // Uploading a partition again once per backup window at most doubles the space that it takes in the store.
       if (config.isCompacting && config.maxCompactionLagMs < Number.MAX_SAFE_INTEGER)
-        tracked.forgetErasedRecords(cut, oldSequence);
+        tracked.forgetErasedRecords(cut, this.oldestSequence);
       if (mayMissTombstones) tracked.distrustCompaction();
       kept.set(key, tracked);
       entries.push({ tracked, cut, config });
