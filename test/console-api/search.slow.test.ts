@@ -152,7 +152,7 @@ test('pages, downloads and consume select the same records by key and by time', 
   await cluster.produce('filled', records);
   const query = 'key=a&since=2026-01-02&until=2026-01-03';
   const lines = (await download('filled', query)).trimEnd().split('\n').toSorted();
-  assert.deepEqual(lines.map((line) => /"value":"(.*?)"/.exec(line)?.[1]).toSorted(), ['1.0', '1.1', '4.0', '4.1']);
+  assert.deepEqual(lines.map((line) => /"value":"(.*?)"/.exec(line)?.[1] ?? '').toSorted(), ['1.0', '1.1', '4.0', '4.1']);
   const options = ['--key', 'a', '--since', '2026-01-02', '--until', '2026-01-03', '-f', 'json', '--raw'];
   assert.deepEqual((await consume('filled', ...options)).stdout.trimEnd().split('\n').toSorted(), lines);
   for (const from of ['start', 'end'])

@@ -9,7 +9,10 @@ export const filterOptions = {
 };
 
 export const selectionOptions = {
-  key: { ...text('key', 'Only records with this key, in any partition; JSON for a key whose schema has fields'), alias: 'k' },
+  key: {
+    ...text('key', 'Only records with this key, in any partition; a key with a schema is given as it is printed'),
+    alias: 'k',
+  },
   since: text('since', 'Only records whose timestamp is this time or later, such as 2026-01-31T12:00Z or -1h'),
   until: text('until', 'Only records whose timestamp is before this time'),
 };

@@ -1,5 +1,5 @@
 /**
- * Tracks the current record of each key, outside the JavaScript heap and in about 50 bytes per key, whatever its size. Like the
+ * Tracks the current record of each key, outside the JavaScript heap and in about 60 bytes per key, whatever its size. Like the
  * offset map of Kafka's log cleaner, it identifies a key by a 128-bit digest.
  *
  * Within a partition, the record with the highest offset is current, as in compaction. Offsets do not order the records of
@@ -24,7 +24,7 @@ const digestWords = 4;
 const partitionWord = 4;
 const flagsWord = 5;
 const entryWords = 6;
-const Flag = { tombstone: 1, split: 2, valueSomewhere: 4 } as const;
+const Flag = { tombstone: 1, split: 2, valueSomewhere: 4, superseded: 8 } as const;
 const firstSlotCount = 1024;
 const maxLoad = 0.75;
 
@@ -70,18 +70,16 @@ export class LatestIndex {
     this.#mergePartitions();
     const counts = new Uint32Array(partitionCount);
     let splitKeyCount = 0;
-    const eachCurrent = (visit: (entry: number, partition: number) => void): void => {
-      for (const held of this.#slots) {
-        if (held !== 0 && !this.#has(held - 1, Flag.tombstone)) visit(held - 1, this.#word(held - 1, partitionWord));
-      }
-    };
-    for (let entry = 0; entry < this.#count; entry++) if (this.#has(entry, Flag.split | Flag.valueSomewhere)) splitKeyCount++;
-    eachCurrent((_entry, partition) => (counts[partition] = (counts[partition] as number) + 1));
+    for (let entry = 0; entry < this.#count; entry++) {
+      if (this.#has(entry, Flag.split | Flag.valueSomewhere)) splitKeyCount++;
+      if (this.#isCurrentValue(entry)) (counts[this.#word(entry, partitionWord)] as number)++;
+    }
     const offsets = Array.from(counts, (count) => new Float64Array(count));
-    eachCurrent((entry, partition) => {
-      const at = (counts[partition] = (counts[partition] as number) - 1);
-      (offsets[partition] as Float64Array)[at] = this.#positions[2 * entry] as number;
-    });
+    for (let entry = this.#count - 1; entry >= 0; entry--) {
+      if (!this.#isCurrentValue(entry)) continue;
+      const partition = this.#word(entry, partitionWord);
+      (offsets[partition] as Float64Array)[--(counts[partition] as number)] = this.#positions[2 * entry] as number;
+    }
     for (const ofPartition of offsets) ofPartition.sort();
     return { offsets, splitKeyCount };
   }
@@ -99,7 +97,7 @@ export class LatestIndex {
       const [newer, older] = this.#isNewer(entry, other) ? [entry, other] : [other, entry];
       const inherited = Flag.split | (this.#word(older, flagsWord) & Flag.valueSomewhere);
       this.#words[newer * entryWords + flagsWord] = this.#word(newer, flagsWord) | inherited;
-      this.#words[older * entryWords + flagsWord] = 0;
+      this.#words[older * entryWords + flagsWord] = Flag.superseded;
       slots[slot] = newer + 1;
     }
   }
@@ -138,6 +136,10 @@ export class LatestIndex {
 
   #word(entry: number, word: number): number {
     return this.#words[entry * entryWords + word] as number;
+  }
+
+  #isCurrentValue(entry: number): boolean {
+    return (this.#word(entry, flagsWord) & (Flag.tombstone | Flag.superseded)) === 0;
   }
 
   #has(entry: number, flags: number): boolean {

@@ -8,7 +8,7 @@ import { keyIdentityOf } from './key-set.ts';
 import { LatestIndex } from './latest-index.ts';
 import { scanKeys, type KeyScan } from './scan-keys.ts';
 
-/** The index of this many keys takes about 1.3 GB. */
+/** The index of this many keys takes about 1.5 GB. */
 export const maxLatestKeys = 25_000_000;
 
 export interface LatestRecords {
