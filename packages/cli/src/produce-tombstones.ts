@@ -52,9 +52,9 @@ export async function planTombstones(context: Context, cluster: Cluster, request
   const undecodedReason = request.expectsSchemas ? holders.undecodedReason : null;
   if (undecodedReason !== null) context.out.warn(`some records may hold a key unnoticed, because ${undecodedReason}`);
   const absent = keys.filter((key) => !found.has(key));
-  const notHeld = `no partition of ${topic} holds ${absent.length === 1 ? 'the key' : 'the keys'} ${abridged(absent.map(nameOf))}`;
-  // An absent key normally gets a tombstone too, because a consumer may still have a value that retention has removed. But a plain
-  // key among encoded ones would delete nothing, and would stop the consumers that cannot deserialize it.
+  const notHeld = `no partition of ${topic} holds the ${absent.length === 1 ? 'key' : 'keys'} ${abridged(absent.map(nameOf))}`;
+  // An absent key normally gets a tombstone too, because a consumer may still have a value that retention has removed. But a
+  // plain key among encoded ones would delete nothing, and would stop the consumers that cannot deserialize it.
   const skipsAbsent = (hasSchemaKeys || undecodedReason !== null) && absent.some(({ encoded }) => encoded === undefined);
   const hint = 'write a key as `jackdaw consume -f %k` prints it, or send its tombstone anyway with --key-schema or --partition';
   if (skipsAbsent && found.size === 0)

@@ -145,9 +145,9 @@ test('a tombstone goes to each partition that holds its key, or by its hash if n
   await cluster.createTopic('erased', { partitions: 4 });
   await cluster.produce('erased', [
     ...[1, 3].map((partition) => ({ partition, key: 'a', value: 'x' })),
-    { partition: 2, key: 'b', value: 'x' },
     { partition: 0, key: 'kept', value: 'x' },
   ]);
+  await linesOf('produce erased -p 2 -k b --value x -z lz4');
   assert.match((await run('produce erased -k a --tombstone')).stderr, /wrote a tombstone for key a to partitions 1, 3\n/);
   const { code, stderr } = await run('produce erased --tombstone', 'b\r\n\nabsent\nb\n');
   assert.equal(code, 0);

@@ -90,7 +90,7 @@ export const command = defineCommand({
       context.out.warn('--file is ignored with --value or --tombstone');
     if (args.tombstone && args.value !== undefined) context.out.warn('--value is ignored with --tombstone');
     if (!hasFixedValue && args.count !== undefined) context.out.warn('--count is ignored without --value or --tombstone');
-    const cluster = await context.connect({ withCodecs: args.compression !== 'none' });
+    const cluster = await context.connect({ withCodecs: isDeletingKeys || args.compression !== 'none' });
     await expectTarget(cluster, { topic, partition: args.partition }, ({ partitions }) =>
       context.out.note(`topic "${topic}" was auto-created with ${partitions.length} partition(s)`),
     );
