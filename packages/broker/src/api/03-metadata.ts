@@ -88,7 +88,7 @@ async function handleMetadata(
   const topics = wantsAll
     ? (await mapInSlices(inSlices, image.topicsById.values(), allowed)).filter((topic) => topic !== null)
     : await mapInSlices(inSlices, distinct(request.topics ?? []), (requested) =>
-        findOrFail(image, requested, { describe, access, uncreatable }),
+        findOrFail(image, requested, { describe, operationsOf, access, uncreatable }),
       );
   const aliveIds = [...image.brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId);
   const listedIds = [...aliveIds, ...broker.workarounds.recentlyFenced.listedFor(context.connection, context.version)];
@@ -133,6 +133,7 @@ function mayBeCreated(broker: BrokerServices, name: string, access: AccessGuard)
 
 interface Description {
   readonly describe: (topic: TopicImage) => TopicResponse;
+  readonly operationsOf: (name: string) => number;
   readonly access: AccessGuard;
   /** Missing topics that the client is not authorized to create. */
   readonly uncreatable: ReadonlySet<string>;
@@ -142,7 +143,7 @@ interface Description {
 function findOrFail(
   image: MetadataImage,
   { name, topicId }: { name: string | null; topicId: string },
-  { describe, access, uncreatable }: Description,
+  { describe, operationsOf, access, uncreatable }: Description,
 ): TopicResponse {
   const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   if (topicId !== zeroUuid) {
@@ -153,14 +154,11 @@ function findOrFail(
   if (name === null) return topicError({ name, topicId, errorCode: ErrorCode.INVALID_REQUEST });
   if (!access.allows(describeTopic, name)) return { ...topicError({ name, topicId, errorCode }), isInternal: false };
   if (uncreatable.has(name)) return topicError({ name, topicId, errorCode });
-  return describeOrFail(image, name, describe);
-}
-
-function describeOrFail(image: MetadataImage, name: string, describe: Description['describe']): TopicResponse {
   const topic = image.topicByName(name);
   if (topic !== null) return describe(topic);
-  const errorCode = invalidTopicName(name) === null ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION;
-  return topicError({ name, topicId: zeroUuid, errorCode });
+  const missingCode = invalidTopicName(name) === null ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION;
+  // As in Kafka, a client can learn what it may do with a topic before it creates the topic.
+  return { ...topicError({ name, topicId: zeroUuid, errorCode: missingCode }), topicAuthorizedOperations: operationsOf(name) };
 }
 
 function topicError({ name, topicId, errorCode }: { name: string | null; topicId: string; errorCode: ErrorCode }): TopicResponse {
