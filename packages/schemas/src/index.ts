@@ -6,7 +6,7 @@ export type { CompatibilityPolicy, Imports, ParsedSchema, SchemaFormat, SchemaTy
 export { dataCodecOf, schemaIdOf, schemaLengthOf, type DataCodec, isSameSchema, type StoredSchema } from './data/data-codec.ts';
 export { NotQuickError, type Effort } from './data/data-limits.ts';
 export { exactJsonText, limitedJsonText, parseExactJson } from './data/exact-json.ts';
-export { InvalidDataError } from './data/invalid-data-error.ts';
+export { DataLimitError, InvalidDataError } from './data/invalid-data-error.ts';
 export { checkNoSchemaHeader, checkNoWriteRules, checkReadersFind, withLatestWriteRules } from './data/write-check.ts';
 export { writeRulesField } from './registry/data-contract.ts';
 export { avroFormat, storedAvroFormat } from './avro/avro-format.ts';

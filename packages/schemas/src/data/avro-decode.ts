@@ -11,7 +11,7 @@ import { ByteReader } from './byte-reader.ts';
 import type { AvroOptions, OnViolation } from './data-form.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
 import { maxLevels } from './exact-json.ts';
-import { excerptOf, InvalidDataError, pathText } from './invalid-data-error.ts';
+import { DataLimitError, excerptOf, InvalidDataError, pathText } from './invalid-data-error.ts';
 import { doubleJson, floatJson } from './json-number.ts';
 
 /** The base limit on decoded values per record. Each byte of the record raises it by `maxValuesPerByte`. */
@@ -62,7 +62,8 @@ export class AvroDecoder {
       throw new InvalidDataError(`${bytes} the end of the data, so it was not written with this schema`);
     } catch (error) {
       if (!(error instanceof InvalidDataError)) throw error;
-      throw new InvalidDataError(`${pathText(this.#path)}: ${error.message}`);
+      const message = `${pathText(this.#path)}: ${error.message}`;
+      throw error instanceof DataLimitError ? new DataLimitError(message) : new InvalidDataError(message);
     }
   }
 
@@ -82,7 +83,7 @@ export class AvroDecoder {
   #value(schema: AvroSchema): unknown {
     if (++this.#values > this.#maxValues) {
       if (this.#effort === 'quick') throw new NotQuickError();
-      throw new InvalidDataError(`the data has more than ${this.#maxValues} values, the limit for its size`);
+      throw new DataLimitError(`the data has more than ${this.#maxValues} values, the limit for its size`);
     }
     switch (schema.type) {
       case 'null':
@@ -132,7 +133,7 @@ export class AvroDecoder {
   #record({ fields }: RecordType): unknown {
     for (const { name } of fields) this.#namesLength += name.length;
     if (this.#namesLength > this.#maxNamesLength) {
-      throw new InvalidDataError(
+      throw new DataLimitError(
         `the data has more than ${this.#maxNamesLength} characters of field names, the limit for its size`,
       );
     }
@@ -179,7 +180,7 @@ export class AvroDecoder {
 
   /** Reads a nested value. On an error the path is not popped, so that it still points to the invalid value. */
   #at(part: string | number, schema: AvroSchema): unknown {
-    if (this.#path.push(part) > maxLevels) throw new InvalidDataError(`the data is nested deeper than ${maxLevels} levels`);
+    if (this.#path.push(part) > maxLevels) throw new DataLimitError(`the data is nested deeper than ${maxLevels} levels`);
     const value = this.#value(schema);
     this.#path.pop();
     return value;

@@ -6,7 +6,7 @@
  */
 import { endOfJsonToken, jsonSyntaxBytes, limitTable, skipJsonSpace } from '@jackdaw/base';
 import { maxDecodedLength, maxQuickDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
-import { InvalidDataError } from './invalid-data-error.ts';
+import { DataLimitError, InvalidDataError } from './invalid-data-error.ts';
 import { NumberLiteral, type JsonNumber } from './json-number.ts';
 
 /** The maximum nesting depth of objects and arrays, which keeps recursive functions from overflowing the stack. */
@@ -52,7 +52,7 @@ export function limitedJsonText(value: unknown, effort: Effort, maxLength = maxD
     left -= length;
     if (left >= 0) return;
     if (effort === 'quick') throw new NotQuickError();
-    throw new InvalidDataError(`the data has more than ${maxLength} characters as JSON`);
+    throw new DataLimitError(`the data has more than ${maxLength} characters as JSON`);
   });
 }
 
@@ -101,7 +101,7 @@ function checkLevels(root: unknown): void {
 }
 
 function nestedTooDeeply(): InvalidDataError {
-  return new InvalidDataError(`the data is nested deeper than ${maxLevels} levels`);
+  return new DataLimitError(`the data is nested deeper than ${maxLevels} levels`);
 }
 
 /** Reads a text that `JSON.parse` has accepted, so it does not check the syntax. */
@@ -143,12 +143,12 @@ class ExactReader {
 
 /** Converts a number literal. Throws an {@link InvalidDataError} if it is too long to compute with. */
 export function numberOf(literal: string): JsonNumber {
-  if (literal.length > maxDigits) throw new InvalidDataError(`a number has more than ${maxDigits} digits`);
+  if (literal.length > maxDigits) throw new DataLimitError(`a number has more than ${maxDigits} digits`);
   const number = Number(literal);
   if (/^-?\d+$/.test(literal)) return Number.isSafeInteger(number) ? number : BigInt(literal);
   if (Number.isFinite(number) && scalarText(number) === literal) return number;
   if ((/e[+-]?(\d+)/i.exec(literal)?.[1]?.length ?? 0) > maxExponentDigits) {
-    throw new InvalidDataError(`the exponent of a number has more than ${maxExponentDigits} digits`);
+    throw new DataLimitError(`the exponent of a number has more than ${maxExponentDigits} digits`);
   }
   return new NumberLiteral(literal);
 }

@@ -8,6 +8,9 @@ export class InvalidDataError extends Error {
   override readonly name = 'InvalidDataError';
 }
 
+/** Thrown for data that may well match its schema, but is too large or too deeply nested to convert. */
+export class DataLimitError extends InvalidDataError {}
+
 const maxExcerptLength = 60;
 /** Map keys come from the data, so they can be as long as the record. */
 const maxPathPartLength = 200;

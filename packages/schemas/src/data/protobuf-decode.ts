@@ -9,7 +9,7 @@
 import protobuf from 'protobufjs';
 import { errorMessageOf, limitTable, pushAll } from '@jackdaw/base';
 import { exactText } from './exact-text.ts';
-import { InvalidDataError } from './invalid-data-error.ts';
+import { DataLimitError, InvalidDataError } from './invalid-data-error.ts';
 import { doubleJson, floatJson } from './json-number.ts';
 import {
   isUndeclaredInClosedEnum,
@@ -102,7 +102,7 @@ class Decoder {
   message(type: protobuf.Type, ranges: Ranges, depth: number): unknown {
     const message = messageInfoOf(type, depth);
     this.#fields += message.fields.length;
-    if (this.#fields > maxFields) throw new InvalidDataError(`the message has more than ${maxFields} fields`);
+    if (this.#fields > maxFields) throw new DataLimitError(`the message has more than ${maxFields} fields`);
     if (message.name === anyName) return this.#any(type, ranges, depth);
     const found = this.#collect(message, ranges, depth);
     const missing = message.required.find((info) => !found.has(info));
@@ -190,7 +190,7 @@ class Decoder {
     [reader.pos, reader.len] = this.#range();
     while (reader.pos < reader.len) {
       if (++this.#packedItems > maxPackedItems) {
-        throw new InvalidDataError(`the message's lists have more than ${maxPackedItems} numbers`);
+        throw new DataLimitError(`the message's lists have more than ${maxPackedItems} numbers`);
       }
       readItem();
     }

@@ -3,7 +3,7 @@
  * the wire format's primitives, because its own JSON mapping rounds or drops some values without an error.
  */
 import protobuf from 'protobufjs';
-import { excerptOf, InvalidDataError } from './invalid-data-error.ts';
+import { DataLimitError, excerptOf, InvalidDataError } from './invalid-data-error.ts';
 
 /** The message types that an `Any` can hold, by full name. */
 export type MessageTypes = ReadonlyMap<string, protobuf.Type>;
@@ -46,7 +46,7 @@ const infos = new WeakMap<protobuf.Type, MessageInfo>();
 
 /** Throws an {@link InvalidDataError} if the type cannot be converted at this depth. */
 export function messageInfoOf(type: protobuf.Type, depth: number): MessageInfo {
-  if (depth > maxMessageDepth) throw new InvalidDataError(`messages are nested deeper than ${maxMessageDepth} levels`);
+  if (depth > maxMessageDepth) throw new DataLimitError(`messages are nested deeper than ${maxMessageDepth} levels`);
   let info = infos.get(type);
   if (info === undefined) infos.set(type, (info = describeMessage(type)));
   if (info.ambiguousName === undefined) return info;
