@@ -489,4 +489,7 @@ export {
 } from './share-session.ts';
 export { searchAuditTrail, type AuditQuery } from './admin/audit.ts';
 export { ResponseDiscardedError, type CallGate } from './call-gate.ts';
+export { CopyError } from './copy/copy-error.ts';
+export type { CopyEvents, CopyFilter, CopyParams, SourceSchema } from './copy/copy-params.ts';
+export { copyTopic } from './copy/copy-topic.ts';
 export { describeBackup, type BackupStatus } from './admin/backup.ts';

@@ -5,7 +5,7 @@
  * The gateway, the console and the CLI all decode through this file. It does not load the schema parsers, so records without
  * a schema stay cheap.
  */
-import { utf8Decode } from '@jackdaw/base';
+import { expectDefined, utf8Decode } from '@jackdaw/base';
 import { invalidTopicName } from '@jackdaw/metadata';
 import type { RecordHeader } from './records.ts';
 
@@ -64,6 +64,14 @@ export function schemaFrameOf(record: FramedRecord, part: RecordPart): SchemaFra
   if (header?.[0] === guidMagic && header.length >= guidBytes) return frameOf(guidIn(header), header.subarray(guidBytes));
   if (header !== null && hasId(header)) return frameOf(idIn(header), header.subarray(idBytes));
   return hasId(data) ? frameOf(idIn(data), null) : null;
+}
+
+/** Overwrites the schema id or GUID of one of the record's frames, in the record's own bytes. */
+export function replaceSchema(record: FramedRecord, frame: SchemaFrame, schema: number | string): void {
+  const header = record.headers.findLast(({ key }) => key === schemaHeaderNames[frame.part])?.value;
+  const bytes = frame.headerIndexes === null ? frame.data : expectDefined(header ?? undefined, 'the frame came from a header');
+  if (typeof schema === 'string') bytes.set(Buffer.from(schema.replaceAll('-', ''), 'hex'), 1);
+  else new DataView(bytes.buffer, bytes.byteOffset).setInt32(1, schema);
 }
 
 /** Identifies a frame's schema in a cache. */

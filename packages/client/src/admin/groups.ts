@@ -199,6 +199,15 @@ export function fetchStableOffsets(
   return fetchCommitted(cluster, { groupId, partitions, requireStable: true });
 }
 
+/** Like `fetchStableOffsets`, but also returns the partitions with offset -1, which can be committed to store only metadata. */
+export function fetchStableMetadata(
+  cluster: Cluster,
+  groupId: string,
+  partitions: readonly TopicPartition[],
+): Promise<CommittedOffset[]> {
+  return fetchCommitted(cluster, { groupId, partitions, requireStable: true, includesUnset: true });
+}
+
 /** Returns the partitions whose committed offset an open transaction may still change. Brokers before Kafka 2.5 report none. */
 export function partitionsWithPendingOffsets(cluster: Cluster, groupId: string): Promise<TopicPartition[]> {
   return atCoordinator(cluster, groupId, async (nodeId) => {
@@ -218,9 +227,11 @@ interface OffsetsQuery {
   readonly groupId: string;
   readonly partitions: readonly TopicPartition[] | undefined;
   readonly requireStable: boolean;
+  readonly includesUnset?: true;
 }
 
-function fetchCommitted(cluster: Cluster, { groupId, partitions, requireStable }: OffsetsQuery): Promise<CommittedOffset[]> {
+function fetchCommitted(cluster: Cluster, query: OffsetsQuery): Promise<CommittedOffset[]> {
+  const { groupId, partitions, requireStable, includesUnset = false } = query;
   const topics =
     partitions === undefined
       ? null
@@ -236,7 +247,7 @@ function fetchCommitted(cluster: Cluster, { groupId, partitions, requireStable }
     for (const topic of group.topics) {
       for (const part of topic.partitions) {
         expectSuccess(part.errorCode);
-        if (part.committedOffset < 0) continue;
+        if (part.committedOffset < 0 && !includesUnset) continue;
         const { partitionIndex: partition, committedOffset: offset, committedLeaderEpoch: leaderEpoch } = part;
         offsets.push({ topic: topic.name, partition, offset, leaderEpoch, metadata: part.metadata ?? '' });
       }

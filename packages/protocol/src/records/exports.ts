@@ -2,6 +2,7 @@
  * The public API of the record batch modules, re-exported by `src/index.ts`.
  */
 export { crc32c, installNativeCrc32c, nativeCrc32cThresholdBytes, type NativeCrc32c } from '../crc32c.ts';
+export { BatchBuilder, patchProducer, type BatchProducer } from './batch-builder.ts';
 export { batchPrefixOf, isBatchPrefix, maxDirectBatchBytes } from './batch-prefix.ts';
 export { eachBatch, endOfBatch, expectCurrentBatch } from './batches.ts';
 export {
