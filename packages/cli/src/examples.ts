@@ -38,6 +38,13 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   [
+    'topic copy',
+    [
+      ['topic copy orders orders-copy', 'copy a topic, or continue an interrupted copy'],
+      ['topic copy orders recent-orders --since -1d', "copy the last day's records"],
+    ],
+  ],
+  [
     'topic trim',
     [
       ['topic trim orders --before -7d', 'delete the records that are older than a week'],

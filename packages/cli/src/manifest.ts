@@ -153,6 +153,12 @@ export const groups: readonly CommandGroup[] = [
         load: () => import('./commands/topic/config.ts'),
       },
       {
+        usage: 'copy <source> <target>',
+        describe: "Copy a topic's records, or some of them, to another topic or cluster",
+        load: () => import('./commands/topic/copy.ts'),
+        hasGracefulShutdown: true,
+      },
+      {
         usage: 'trim <topic>',
         aliases: ['trim-prefix'],
         describe: "Delete a topic's oldest records, or all of them",

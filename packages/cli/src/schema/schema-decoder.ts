@@ -60,6 +60,7 @@ export class SchemaDecoder implements KeyDecoder {
    */
   #polls = 0;
   #isIncomplete = false;
+  #registryFailure: Error | undefined;
   /** Maps a key's or value's original bytes to its decoded JSON. */
   readonly #decoded = new WeakMap<Uint8Array, Uint8Array>();
   readonly #texts = new WeakSet<Uint8Array>();
@@ -77,6 +78,11 @@ export class SchemaDecoder implements KeyDecoder {
   /** Whether a value was left undecoded although the user had reason to expect JSON. */
   get isIncomplete(): boolean {
     return this.#isIncomplete;
+  }
+
+  /** Throws if data was left undecoded because the registry was unavailable, or rejected the login. */
+  expectRegistryReached(): void {
+    if (this.#registryFailure !== undefined) throw this.#registryFailure;
   }
 
   /** Decodes records that have just been fetched, for `shown`. */
@@ -221,7 +227,9 @@ export class SchemaDecoder implements KeyDecoder {
     if (!(error instanceof Error) || this.#given !== undefined) throw error;
     const code = codeOf(error);
     if (code === 'NO_SCHEMA_REGISTRY') return { kind: 'noRegistry' };
-    return { kind: 'failed', reason: error.message, isUnreachable: code === 'CANNOT_CONNECT' || code.startsWith('REGISTRY_5') };
+    const isUnreachable = code === 'CANNOT_CONNECT' || code.startsWith('REGISTRY_5');
+    if (isUnreachable || code === 'NOT_LOGGED_IN') this.#registryFailure ??= error;
+    return { kind: 'failed', reason: error.message, isUnreachable };
   }
 
   #warn(kind: string, text: string): void {

@@ -1,0 +1,140 @@
+/** Registers schemas of one registry in another, together with the schemas that they reference. */
+import { referredSubject } from '@jackdaw/schemas';
+import { CommandError } from '../failure.ts';
+import { shellQuote } from '../invocation.ts';
+import { RegistryError, type RegistryClient, type RegistryRequest } from '../schema/registry-client.ts';
+
+/** A schema in the registry's response format. */
+export interface DescribedSchema {
+  readonly subject?: string;
+  readonly schema: string;
+  readonly schemaType?: string;
+  readonly references?: readonly Reference[];
+  readonly metadata?: unknown;
+  readonly ruleSet?: { readonly encodingRules?: readonly unknown[] | null } | null;
+}
+
+interface Reference {
+  readonly name: string;
+  readonly subject: string;
+  readonly version: number;
+}
+
+export interface RegisteredSchema {
+  readonly id: number;
+  readonly version: number;
+  /** Registries before Confluent Platform 8.0 have no GUIDs. */
+  readonly guid?: string;
+}
+
+const inTopicContext = 'useTopicContext=true';
+
+export class SchemaTransfer {
+  readonly #source: RegistryClient;
+  readonly #target: RegistryClient;
+  /** The target's version of each referenced schema, by its path in the source. */
+  readonly #referencedVersions = new Map<string, number>();
+  readonly #copiedSubjects = new Set<string>();
+
+  constructor(source: RegistryClient, target: RegistryClient) {
+    this.#source = source;
+    this.#target = target;
+  }
+
+  /**
+   * Registers a subject's versions in their order, and with its compatibility level, so that the target ends with the same latest
+   * version whichever records come first. A target subject with a history of its own is left as it is.
+   */
+  async copySubject(from: string, to: string): Promise<void> {
+    if (this.#copiedSubjects.has(to)) return;
+    this.#copiedSubjects.add(to);
+    const [versions, existing] = [await versionsOf(this.#source, from), await versionsOf(this.#target, to)];
+    if (existing.length >= versions.length) return;
+    if (existing.length === 0 && versions.length > 1) await this.#copyCompatibility(from, to);
+    for (const [index, version] of versions.entries()) {
+      const schema = await this.#source.request<DescribedSchema>(`${pathOf(from)}/versions/${version}?${inTopicContext}`);
+      if (index >= existing.length) await this.register(to, schema);
+      else if ((await this.#lookUp(to, await this.#bodyOf(schema))) === null) return;
+    }
+  }
+
+  /** Changes nothing if the subject already has the schema. */
+  async register(subject: string, schema: DescribedSchema): Promise<RegisteredSchema> {
+    const body = await this.#bodyOf(schema);
+    const existing = await this.#lookUp(subject, body);
+    if (existing !== null) return existing;
+    try {
+      await this.#target.request(`${pathOf(subject)}/versions?${inTopicContext}`, { method: 'POST', body });
+    } catch (error) {
+      if (!(error instanceof RegistryError)) throw error;
+      const hint =
+        error.code === 'INCOMPATIBLE_SCHEMA'
+          ? `to allow it, run "schema compat ${shellQuote(subject)} none" on the target's registry, and run the copy again`
+          : error.hint;
+      const message = `the target's registry rejects a schema for the subject ${subject}: ${error.message}`;
+      throw new CommandError(error.code, message, { cause: error, ...(hint !== undefined && { hint }) });
+    }
+    // Older registries respond to a registration with only the id.
+    return this.#target.request(`${pathOf(subject)}?${inTopicContext}`, { method: 'POST', body });
+  }
+
+  #lookUp(subject: string, body: object): Promise<RegisteredSchema | null> {
+    return findIn(this.#target, `${pathOf(subject)}?deleted=true&${inTopicContext}`, { method: 'POST', body });
+  }
+
+  /** Returns the request that registers the schema in the target, after registering the schemas that it references. */
+  async #bodyOf(described: DescribedSchema): Promise<object> {
+    const { schema, schemaType, metadata, ruleSet } = described;
+    const references: Reference[] = [];
+    for (const reference of described.references ?? []) {
+      const subject = referredSubject(described.subject ?? '', reference.subject);
+      const path = `${pathOf(subject)}/versions/${reference.version}?deleted=true`;
+      let version = this.#referencedVersions.get(path);
+      if (version === undefined) {
+        await this.copySubject(subject, reference.subject);
+        ({ version } = await this.register(reference.subject, await this.#source.request<DescribedSchema>(path)));
+        this.#referencedVersions.set(path, version);
+      }
+      references.push({ ...reference, version });
+    }
+    return { schema, schemaType, references, metadata, ruleSet };
+  }
+
+  /** If the user may not set the level, the versions may still be compatible, and their registration fails if they are not. */
+  async #copyCompatibility(from: string, to: string): Promise<void> {
+    const configOf = (subject: string): string => `/config/${encodeURIComponent(subject)}`;
+    const levelOf = async (registry: RegistryClient, subject: string): Promise<string | undefined> =>
+      (await findIn<{ compatibilityLevel: string }>(registry, `${configOf(subject)}?defaultToGlobal=true`))?.compatibilityLevel;
+    try {
+      const compatibility = await levelOf(this.#source, from);
+      if (compatibility === undefined || compatibility === (await levelOf(this.#target, to))) return;
+      // Keep a level that the user has set for the subject.
+      if ((await findIn(this.#target, configOf(to))) !== null) return;
+      await this.#target.request(configOf(to), { method: 'PUT', body: { compatibility } });
+    } catch (error) {
+      if (!isForbidden(error)) throw error;
+    }
+  }
+}
+
+function pathOf(subject: string): string {
+  return `/subjects/${encodeURIComponent(subject)}`;
+}
+
+async function versionsOf(registry: RegistryClient, subject: string): Promise<readonly number[]> {
+  return (await findIn<readonly number[]>(registry, `${pathOf(subject)}/versions?${inTopicContext}`)) ?? [];
+}
+
+/** Returns null if the registry does not have the requested subject, schema or config. */
+export async function findIn<Result>(registry: RegistryClient, path: string, request?: RegistryRequest): Promise<Result | null> {
+  try {
+    return await registry.request<Result>(path, request);
+  } catch (error) {
+    if (error instanceof RegistryError && /^404\d\d$/.test(String(error.registryCode))) return null;
+    throw error;
+  }
+}
+
+export function isForbidden(error: unknown): boolean {
+  return error instanceof RegistryError && String(error.registryCode).startsWith('403');
+}
