@@ -62,6 +62,8 @@ const targetSettings = [
 ];
 
 const mail = ['first', 'second', 'still waiting'];
+/** No member ever joins the second. */
+const shareGroups = ['mailers', 'auditors'];
 const shareConfigs = { 'share.auto.offset.reset': 'earliest', 'share.isolation.level': 'read_committed' };
 
 const running: RunningSide[] = [];
@@ -180,7 +182,7 @@ async function startShareGroup(stage: Stage): Promise<void> {
   const { from } = stage;
   await createAtSource(stage, { name: 'mail', partitions: 1 });
   const changes = Object.entries(shareConfigs).map(([key, value]) => ({ key, value, operation: 'set' as const }));
-  assert.ifError((await alterConfigs(from, { type: 'group', name: 'mailers' }, changes)).error);
+  for (const name of shareGroups) assert.ifError((await alterConfigs(from, { type: 'group', name }, changes)).error);
   const producer = new Producer(from);
   for (const value of mail) {
     await producer.send({ topic: 'mail', value });
@@ -190,8 +192,11 @@ async function startShareGroup(stage: Stage): Promise<void> {
 }
 
 async function checkShareGroup({ from, to }: Stage): Promise<void> {
-  const [group] = await describeConfigs(to, [{ type: 'group', name: 'mailers' }], { keys: Object.keys(shareConfigs) });
-  assert.deepEqual(Object.fromEntries(group?.entries.map(({ name, value }) => [name, value]) ?? []), shareConfigs);
+  for (const groupId of shareGroups) {
+    const [group] = await describeConfigs(to, [{ type: 'group', name: groupId }], { keys: Object.keys(shareConfigs) });
+    const overrides = group?.entries.filter(({ source }) => source === 'group') ?? [];
+    assert.deepEqual(Object.fromEntries(overrides.map(({ name, value }) => [name, value])), shareConfigs);
+  }
   // The start offset that Kafka reports lags behind the group's last acknowledgement.
   const startOffset = (await fetchShareOffsets(from, 'mailers'))[0]?.startOffset ?? 0;
   assert.ok(startOffset > 0);
