@@ -1,4 +1,4 @@
-/** Tests the stores against mocks of the providers that cannot run here. docs/operate/object-storage.md lists them. */
+/** Tests the stores against mocks of the providers that cannot run here. docs/reference/object-store.md lists them. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
