@@ -57,11 +57,11 @@ test('the rules, the dashboard and the series of the rule tests use only metrics
 });
 
 test('the manual lists every rule with its severity and its remedy', () => {
-  const page = readFileSync(`${root}docs/operate/alerts.md`, 'utf8');
+  const page = readFileSync(`${root}docs/operate/monitoring.md`, 'utf8');
   const listed = ['critical', 'warning'].flatMap((severity) => {
     const section = page.split('\n## ').find((text) => text.toLowerCase().startsWith(severity)) ?? '';
     return Array.from(section.matchAll(/^\| `(\w+)` \|.*\]\((.*?)(#.+)\) \|$/gm), ([, alert, path = '', heading]) =>
-      [alert, severity, `${posix.join('docs/operate', path === '' ? 'alerts.md' : path)}${heading}`].join(' '),
+      [alert, severity, `${posix.join('docs/operate', path === '' ? 'monitoring.md' : path)}${heading}`].join(' '),
     );
   });
   const shipped = plainRules.map(({ alert, labels, annotations }) =>

@@ -140,7 +140,7 @@ metrics:
     enabled: false
     interval: 30s
     labels: {}
-  # The alerts of docs/operate/alerts.md. Without the ServiceMonitor, that page says which labels your own scraping must set.
+  # The alerts of docs/operate/monitoring.md. Without the ServiceMonitor, that page says which labels your scraping must set.
   prometheusRule:
     enabled: false
     labels: {}

@@ -1,4 +1,4 @@
-# Prometheus alert rules for Jackdaw. docs/operate/alerts.md describes them. The Helm chart's PrometheusRule is made from them.
+# Prometheus alert rules for Jackdaw. docs/operate/monitoring.md describes them, and the chart's PrometheusRule includes them.
 #
 # The labels job, namespace and cluster identify a cluster, and instance and broker identify one of its brokers.
 # last_over_time(…[3m]) keeps an alert pending or firing while its broker misses a scrape, or until BrokerDown takes over.
@@ -21,7 +21,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'No broker of {{ $labels.job }} responds'
-          runbook_url: docs/operate/alerts.md#no-broker-responds
+          runbook_url: docs/operate/monitoring.md#no-broker-responds
       - alert: PartitionsWithoutLeader
         expr: |-
           max by (job, namespace, cluster) (
@@ -73,7 +73,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'An unclean leader election may have lost records'
-          runbook_url: docs/operate/alerts.md#records-were-lost
+          runbook_url: docs/operate/monitoring.md#records-were-lost
       - alert: RequestsFail
         expr: |-
           max by (job, namespace, cluster, kind, broker_id) (
@@ -229,7 +229,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }}: {{ $labels.work }} delays all clients'
-          runbook_url: docs/operate/operations.md#pauses
+          runbook_url: docs/operate/monitoring.md#pauses
       - alert: CertificateExpires
         expr: last_over_time(jackdaw_certificate_expiry_timestamp_seconds[3m]) - time() < 14 * 86400
         labels: { severity: warning }
@@ -274,7 +274,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} hides topics and groups from Prometheus, which lacks the password for metrics'
-          runbook_url: docs/operate/alerts.md#names-are-hidden
+          runbook_url: docs/operate/monitoring.md#names-are-hidden
       - alert: LimitNearlyReached
         expr: last_over_time(jackdaw_limit_used[3m]) / last_over_time(jackdaw_limit_max[3m]) >= 0.8
         for: 5m

@@ -50,13 +50,13 @@ export const producerLimits = {
     what: 'segments in a partition',
     unit: 'count',
     value: 2_000,
-    exceeded: 'segments below 1 MiB [roll later](../operate/operations.md#small-segments), but at least once a day',
+    exceeded: 'segments below 1 MiB [roll later](../operate/troubleshooting.md#small-segments), but at least once a day',
   }),
   // Enough for a week of daily segments in 14,000 partitions, which is nearly the default limit on replicas at 1 GiB.
   smallSegmentsPerBroker: fixed({
     what: 'segments on a broker',
     unit: 'count',
     value: 100_000,
-    exceeded: 'segments below 1 MiB [roll later](../operate/operations.md#small-segments), but at least once a day',
+    exceeded: 'segments below 1 MiB [roll later](../operate/troubleshooting.md#small-segments), but at least once a day',
   }),
 };

@@ -421,7 +421,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       .warn(
         { ...idsOf(partition), strays: paths, directory, logStartOffset, logEndOffset },
         'a -stray directory holds records of this partition, and is not used. If the partition lacks those records, see "Stray ' +
-          'directories" in docs/operate/operations.md; otherwise remove the directory',
+          'directories" in docs/operate/troubleshooting.md; otherwise remove the directory',
       );
   }
 
