@@ -50,7 +50,7 @@ test('without a chosen point, a restore fails if the topic was deleted since an 
   await cluster.expect(`${restore} --topic orders --as third --at 14:05`, 2, /14:05 has no time zone/);
 });
 
-test('without a chosen point, a restore fails if all records were deleted since an earlier one, but not if some were', async (t) => {
+test('a restore of the newest point fails if all records were deleted before it, but not if some were', async (t) => {
   const cluster = await BackedUpCluster.start(t, { topics: ['orders', 'unused'] });
   await cluster.jackdaw.produce('orders', ['old', 'new']);
   await cluster.nextPoint();

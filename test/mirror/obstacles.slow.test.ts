@@ -124,7 +124,7 @@ test("a share group's configs are followed until its topic and its dead-letter t
   assert.equal((await groupConfigsOf(to, 'workers'))[0], `${deadLetters}=`);
 });
 
-test('groups without offsets and classic groups keep their configs, but the group of another queue stays behind', async (context) => {
+test('groups without offsets and classic groups keep their configs, but other queues stay behind', async (context) => {
   const { source, from, to, expect, untilComplete } = await migration(context);
   for (const topic of ['orders', 'payments']) await source.createTopic(topic, { partitions: 1 });
   const queue = new Queue('mail', { brokers: source.bootstrapServers });
@@ -148,7 +148,7 @@ test('groups without offsets and classic groups keep their configs, but the grou
   assert.deepEqual(await groupConfigsOf(to, 'mail'), []);
 });
 
-test("a share group's configs that the mirror may not read are an obstacle, but a group without configs is not", async (context) => {
+test("a group's configs that the mirror may not read are an obstacle, unless the group has none", async (context) => {
   const { source, from, to, expect } = await migration(context, open);
   await source.createTopic('orders', { partitions: 1 });
   await commitOffsets(from, 'billing', { offsets: [{ ...orders, offset: 0 }] });
