@@ -130,6 +130,8 @@ async function commitAged(groupId: string, committedOffset: number, ageInDays: n
   const partitions = [{ partitionIndex: 0, committedOffset, commitTimestamp, committedMetadata: 'x'.repeat(3_500) }];
   const request = { groupId, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: 'aged', partitions }] };
   await cluster.waitFor(`the commit of ${groupId}`, async () => {
+    // The coordinator may move back to its preferred broker after an earlier test's restarts.
+    client.forgetCoordinator('group', groupId);
     const { topics } = await client.callNode(await client.coordinatorOf('group', groupId), apis.offsetCommit, request, {
       maxVersion: 1,
     });
