@@ -415,6 +415,15 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
       ['consume images -g resizers --share', 'consume as a member of a share group'],
     ],
   ],
+  ['export', [['export', 'print the cluster as a file that can be applied']]],
+  [
+    'apply',
+    [
+      ['apply -f cluster.yaml --dry-run', 'show and validate the plan'],
+      ['apply -f kafka --prune billing.', 'apply a directory, and delete what it leaves out under a prefix'],
+      ['apply -f kafka --exit-code', 'exit with 5 if the cluster differs from the files'],
+    ],
+  ],
   [
     'login',
     [

@@ -1,13 +1,13 @@
 /**
  * Formats failures for the user: an `error: CODE: text` line, an optional `hint:` line, and an exit code.
  *
- * Exit codes: 0 success, 1 the operation failed, 2 usage error, 3 cannot connect, 4 partial failure, 130 interrupted by Ctrl-C
- * or a signal. Commands throw the errors defined here or let client errors propagate, and `run` formats them with
- * `describeFailure`.
+ * Exit codes: 0 success, 1 the operation failed, 2 usage error, 3 cannot connect, 4 partial failure, 5 the cluster differs from
+ * the files, 130 interrupted by Ctrl-C or a signal. Commands throw the errors defined here or let client errors propagate, and
+ * `run` formats them with `describeFailure`.
  */
 import type { QueueError } from '@jackdaw/client';
 
-export const exitCodes = { done: 0, failed: 1, usage: 2, unreachable: 3, partial: 4, interrupted: 130 } as const;
+export const exitCodes = { done: 0, failed: 1, usage: 2, unreachable: 3, partial: 4, drift: 5, interrupted: 130 } as const;
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
 /** Thrown for an invalid command line, before the operation is attempted. */

@@ -741,6 +741,17 @@ export const singles: readonly CommandEntry[] = [
     describe: 'Restore a node of a new cluster, or one topic, from a backup',
     load: () => import('./commands/restore.ts'),
   },
+  {
+    usage: 'export',
+    describe: 'Print the topics, queues, ACLs, quotas and schemas as YAML',
+    load: () => import('./commands/export.ts'),
+  },
+  {
+    usage: 'apply',
+    describe: 'Create and change topics, queues, ACLs, quotas and schemas to match YAML files',
+    load: () => import('./commands/apply.ts'),
+    hasGracefulShutdown: true,
+  },
   { usage: 'login', describe: 'Log in with single sign-on', load: () => import('./commands/login.ts') },
   { usage: 'logout', describe: 'Delete and revoke the tokens of a login', load: () => import('./commands/logout.ts') },
   { usage: 'whoami', describe: 'Show your principal and groups', load: () => import('./commands/whoami.ts') },

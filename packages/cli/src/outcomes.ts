@@ -10,6 +10,8 @@ import type { Listing, Output } from './output/output.ts';
 export interface OutcomeTexts {
   /** The status shown for a success, such as "created" or "deleted". */
   readonly done: string | ((name: string) => string);
+  /** Returns more fields for the machine-readable formats. */
+  readonly details?: (name: string) => object;
   /** Formats the `-o kafka` line for a success. If omitted, nothing is printed. */
   readonly kafkaDone?: (name: string) => string;
   /** Formats the `-o kafka` line for a failure. */
@@ -31,6 +33,7 @@ export async function printOutcomes(out: Output, outcomes: readonly Outcome[], t
     data: ({ name, error }) => ({
       name,
       ok: error === undefined,
+      ...texts.details?.(name),
       ...(error === undefined ? {} : { error: error.codeName, message: error.message }),
     }),
     kafka: () => outcomes.flatMap((row) => kafkaLines(row, texts)),

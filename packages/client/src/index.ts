@@ -153,7 +153,7 @@ export {
   type UnreadRecords,
 } from './admin/unread-records.ts';
 export { PageReader, type PageReaderOptions } from './redrive/page-reader.ts';
-export { previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
+export { previewConfigChange, previewRetentionChanges, type ConfigPreview } from './admin/config-preview.ts';
 export {
   applyTrim,
   deliveryDelayKey,
@@ -239,6 +239,7 @@ export {
 } from './admin/acls.ts';
 export {
   alterConfigs,
+  alterTopicConfigs,
   isDynamicConfig,
   describeConfigs,
   listConfigResources,
@@ -247,7 +248,9 @@ export {
   type ConfigResource,
   type ConfigResourceType,
   type ConfigSource,
+  type DescribeConfigsOptions,
   type DescribedConfigs,
+  type TopicConfigChanges,
 } from './admin/configs.ts';
 export {
   describeFeatures,
@@ -352,6 +355,7 @@ export {
   deleteRecords,
   deleteTopics,
   describeTopics,
+  findUndeletable,
   listTopics,
   listTopicsInPages,
   previewTopicConfigs,
@@ -403,14 +407,16 @@ export {
 } from './queues/job-admin.ts';
 export { jobStates, type JobAction, type JobPosition, type JobQuery, type QueueJob } from './queues/job-store.ts';
 export { searchedFinishedJobs } from './queues/queued-jobs.ts';
-export { declareQueue } from './queues/declare-queue.ts';
-export { queueSettingsMaxAgeMs, updateQueue } from './queues/update-queue.ts';
+export { declareQueue, isUnsafe as isUnsafeQueueChange } from './queues/declare-queue.ts';
+export { changesOf as queueChangesOf, queueSettingsMaxAgeMs, updateQueue } from './queues/update-queue.ts';
+export { optionDifferenceOf } from './queues/option-conflicts.ts';
 export { setQueuePaused } from './queues/pause-queue.ts';
 export { needsJackdaw, QueueError, throwWithHint } from './queues/queue-error.ts';
 export {
   checkNewQueueName,
   orderKey,
   partitionsKey,
+  planQueue,
   rateIntervalKey,
   rateLimitKey,
   replicationFactorKey,

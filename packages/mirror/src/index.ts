@@ -36,6 +36,7 @@ export { topicConfigsError } from './source-denials.ts';
 export { describeSourcePage } from './source-inventory.ts';
 export { maxSourceSessions, SourceSessions, type MirrorSource } from './source-sessions.ts';
 export { findStreamsProblems } from './streams-problems.ts';
+export { hasStreamsSuffix, possibleOwners } from './streams-topics.ts';
 export { stateDirectoryWarnings } from './streams-state.ts';
 export { fetchChunk } from './verify-records.ts';
 export { mirrorStatus, sourceIdleMs, verifyMirror, type Verification, type VerifyOptions } from './verify.ts';

@@ -25,6 +25,10 @@ export interface InternalTopics {
   readonly isConfirmed: boolean | null;
 }
 
+export function hasStreamsSuffix(topic: string): boolean {
+  return internalSuffix.test(topic);
+}
+
 export function mayBeStreamsApplication(groupId: string, type: string | undefined): boolean {
   return type !== undefined && type !== 'share' && type !== 'consumer' && applicationId.test(groupId);
 }

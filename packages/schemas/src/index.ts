@@ -35,7 +35,7 @@ export {
   versionWithId,
   type Deleted,
 } from './registry/queries.ts';
-export type { RegistryRecord, Scope } from './registry/records.ts';
+export { schemaRecord, type RegistryRecord, type Scope } from './registry/records.ts';
 export { lookUp, registeredAs } from './registry/identity.ts';
 export { problemsOf, register } from './registry/register.ts';
 export type { SchemaRequest } from './registry/schema-request.ts';

@@ -12,10 +12,19 @@ export function parseConfigs(pairs: readonly string[], option: string): Map<stri
   return new Map([...parsePairs(pairs, option)].map(([key, value]) => [key, plainValue(key, value)]));
 }
 
-function plainValue(key: string, value: string): string {
+/** Converts a duration or a size to the number that brokers expect, and returns any other value as it is. */
+export function plainValue(key: string, value: string): string {
   const quantity = configQuantityOf(key, value);
   if (quantity === null) return value;
   return String(quantity === 'duration' ? parseDuration(value, key) : parseBytes(value, key));
+}
+
+/** Like `readableValue`, but returns only a text that `plainValue` converts back to the same value. */
+export function exactValue(key: string, value: string): string {
+  const readable = readableValue(key, value)?.replace(/(\.0)? /, '');
+  const decimal = sizeKey.test(key) ? value.replace(/(?<=\d)(000){1,4}$/, (zeros) => `${'kMGT'[zeros.length / 3 - 1]}B`) : value;
+  const isExact = (text: string): boolean => !text.endsWith('PiB') && plainValue(key, text) === value;
+  return readable === undefined ? value : ([readable, decimal].find(isExact) ?? value);
 }
 
 /** Returns a duration or size with units, or null if that would not be easier to read. */

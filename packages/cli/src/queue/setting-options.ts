@@ -7,7 +7,7 @@ import { duration, integer, text } from '../input/options.ts';
 import { parseDuration } from '../input/quantities.ts';
 
 /** The CLI accepts any number of attempts. The real bounds depend on the broker's configs, so the broker checks them. */
-const anyAttempts = { min: 0, max: int32Max };
+export const anyAttempts = { min: 0, max: int32Max };
 
 export const settingOptions = {
   attempts: integer('attempts', 'Deliveries of a job before it is a dead letter; default 5', anyAttempts),
@@ -35,7 +35,7 @@ export function settingsOf(
     isOrdered: args.ordered,
     idWindowMs: rounded(args['id-window']),
     isUniqueUntilFinished: args['unique-until-finished'],
-    rateLimit: parseRateLimit(args['rate-limit']),
+    rateLimit: parseRateLimit(args['rate-limit'], '--rate-limit'),
   };
 }
 
@@ -44,7 +44,7 @@ function rounded(durationMs: number | undefined): number | undefined {
 }
 
 /** Requires a unit, because `--retention 7` would otherwise delete jobs after 7 ms. */
-function parseRetention(given: string | undefined, option: string): number | undefined {
+export function parseRetention(given: string | undefined, option: string): number | undefined {
   if (given === undefined) return undefined;
   if (given === 'forever') return unlimited;
   const retentionMs = /^-?[\d.]+$/.test(given) ? 0 : Math.round(parseDuration(given, option));
@@ -53,14 +53,11 @@ function parseRetention(given: string | undefined, option: string): number | und
 }
 
 /** Requires a unit, because `100/60` would otherwise mean 60 ms. */
-function parseRateLimit(given: string | undefined): QueueOptions['rateLimit'] {
+export function parseRateLimit(given: string | undefined, option: string): QueueOptions['rateLimit'] {
   if (given === undefined) return undefined;
   if (given === 'none') return null;
   const [, max, amount, unit] = /^([1-9]\d{0,8})\/([\d.]+)?([a-z].*)$/.exec(given) ?? [];
-  const perMs = unit === undefined ? 0 : Math.round(parseDuration(`${amount ?? 1}${unit}`, '--rate-limit'));
+  const perMs = unit === undefined ? 0 : Math.round(parseDuration(`${amount ?? 1}${unit}`, option));
   if (perMs > 0) return { max: Number(max), perMs };
-  throw new UsageError(
-    `--rate-limit: "${given}" is not a positive number of jobs per duration`,
-    'for example 100/1m, 5/s or none',
-  );
+  throw new UsageError(`${option}: "${given}" is not a positive number of jobs per duration`, 'for example 100/1m, 5/s or none');
 }

@@ -41,7 +41,7 @@ export interface SentSchema {
   readonly references: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
 }
 
-const types: ReadonlyMap<string, string> = new Map([
+export const schemaTypes: ReadonlyMap<string, string> = new Map([
   ['avro', 'AVRO'],
   ['json', 'JSON'],
   ['protobuf', 'PROTOBUF'],
@@ -58,16 +58,20 @@ export async function readSchema({ file, type, reference = [] }: SchemaArguments
   if (!isFile && context.stdin.isTTY) {
     throw new UsageError('no schema specified: pass a file, or pipe one to standard input', 'for example order.avsc');
   }
-  const schemaType = type === undefined ? (typesByExtension.get(extname(file ?? '').toLowerCase()) ?? 'AVRO') : typeNamed(type);
-  const schema = isFile ? readFile(file) : schemaText(await buffer(context.stdin), 'standard input');
+  const schemaType = type === undefined ? (typeOfFile(file ?? '') ?? 'AVRO') : typeNamed(type);
+  const schema = isFile ? readSchemaFile(file) : schemaText(await buffer(context.stdin), 'standard input');
   if (schema.trim() === '') throw new UsageError(`${isFile ? file : 'standard input'} is empty`);
   return { schema, schemaType, references: reference.map(referenceIn) };
 }
 
+export function typeOfFile(file: string): string | undefined {
+  return typesByExtension.get(extname(file).toLowerCase());
+}
+
 function typeNamed(name: string): string {
-  const type = types.get(name.toLowerCase());
+  const type = schemaTypes.get(name.toLowerCase());
   if (type !== undefined) return type;
-  throw new UsageError(`--type: unknown type "${name}"`, `one of ${[...types.keys()].join(', ')}`);
+  throw new UsageError(`--type: unknown type "${name}"`, `one of ${[...schemaTypes.keys()].join(', ')}`);
 }
 
 function referenceIn(given: string): SentSchema['references'][number] {
@@ -76,7 +80,7 @@ function referenceIn(given: string): SentSchema['references'][number] {
   throw new UsageError(`--reference: "${given}" is not name=subject:version`, 'such as com.example.Address=address-value:1');
 }
 
-function readFile(file: string): string {
+export function readSchemaFile(file: string): string {
   try {
     return schemaText(readFileSync(file), file);
   } catch (error) {

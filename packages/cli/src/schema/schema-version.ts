@@ -1,7 +1,12 @@
 /**
  * The registry's description of a subject version, and its table format.
  */
+import { pushAll } from '@jackdaw/base';
 import type { Listing } from '../output/output.ts';
+import type { RegistryClient } from './registry-client.ts';
+
+/** The maximum number of schemas that a registry returns per request. */
+const pageSize = 1_000;
 
 export interface DescribedSchema {
   readonly subject: string;
@@ -12,6 +17,18 @@ export interface DescribedSchema {
   readonly schema: string;
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
   readonly deleted?: boolean;
+  readonly metadata?: Readonly<Record<string, unknown>>;
+  readonly ruleSet?: Readonly<Record<string, unknown>>;
+}
+
+/** Reads all pages of `GET /schemas`. */
+export async function listSchemas(registry: RegistryClient, query: string): Promise<DescribedSchema[]> {
+  const all: DescribedSchema[] = [];
+  for (;;) {
+    const page = await registry.request<DescribedSchema[]>(`/schemas?${query}&offset=${all.length}&limit=${pageSize}`);
+    pushAll(all, page);
+    if (page.length < pageSize) return all;
+  }
 }
 
 export function versionListing(rows: readonly DescribedSchema[], whenEmpty: string): Listing<DescribedSchema> {

@@ -11,8 +11,9 @@ import {
   type ConfigEntry,
   type ConfigResource,
   type ConfigSource,
+  type TopicConfigChanges,
 } from './configs.ts';
-import { canDeleteRecords, LossEstimator, type RetentionChange, type TopicLoss } from './retention-loss.ts';
+import { canDeleteRecords, describeTightening, LossEstimator, type RetentionChange, type TopicLoss } from './retention-loss.ts';
 import { listTopicsInPages } from './topics.ts';
 import { deliveryDelayKey } from './trim.ts';
 
@@ -59,6 +60,46 @@ export async function previewConfigChange(
   return { deletesRecords: losses.length > 0, warnings: [...losses, ...findMissingUnits(values), ...warnings] };
 }
 
+export interface RetentionPreview {
+  /** For each topic that would keep less than before, what it no longer keeps. This does not depend on its current records. */
+  readonly consequences: ReadonlyMap<string, string>;
+  /** How many records would be deleted now. */
+  readonly warnings: readonly string[];
+}
+
+/** Previews changes of many topics, with a few requests for all of them. */
+export async function previewRetentionChanges(
+  cluster: Cluster,
+  topics: readonly TopicConfigChanges[],
+): Promise<RetentionPreview> {
+  const affected = topics.filter(({ changes }) => changes.some(({ key }) => topicRetentionKeys.includes(key)));
+  const resources = affected.map(({ name }) => ({ type: 'topic' as const, name }));
+  const described = await describeConfigs(cluster, resources, { keys: topicKeys(), withSynonyms: true });
+  let brokerEntries: Promise<readonly ConfigEntry[]> | undefined;
+  const readBrokerEntries = () => (brokerEntries ??= brokerEntriesOf(cluster.probing(), ''));
+  const consequences = new Map<string, string>();
+  const tightened: RetentionChange[] = [];
+  const warnings: string[] = [];
+  for (const [i, { name, changes }] of affected.entries()) {
+    const values: Values = new Map(changes.map(({ key, value }) => [key, value]));
+    const { entries, error } = expectDefined(described[i], 'every resource has a result');
+    if (error !== undefined) throw error;
+    for (const warning of findMissingUnits(values)) warnings.push(`topic ${name}: ${warning}`);
+    try {
+      const change = await retentionChangeOf(name, entries, values, readBrokerEntries);
+      if (!canDeleteRecords(change)) continue;
+      tightened.push(change);
+      consequences.set(name, `records will be permanently deleted: ${describeTightening(change).join(', and ')}`);
+    } catch (failure) {
+      consequences.set(name, `records may be deleted, because the default retention is unknown: ${errorMessageOf(failure)}`);
+    }
+  }
+  const counts = await new LossEstimator(cluster.probing())
+    .estimate(tightened)
+    .then(summarize, (failure: unknown) => [`the records that will be deleted could not be counted: ${errorMessageOf(failure)}`]);
+  return { consequences, warnings: [...counts, ...warnings] };
+}
+
 /** Brokers accept the removal of any name, even a misspelled one. */
 async function findIdleRemovals(cluster: Cluster, resource: ConfigResource, values: Values): Promise<string[]> {
   const keys = [...values.keys()].filter((key) => values.get(key) === null);
@@ -82,14 +123,24 @@ function findMissingUnits(values: Values): string[] {
 
 async function lossesOfTopic(cluster: Cluster, topic: string, values: Values): Promise<string[]> {
   const entries = await entriesOf(cluster, { type: 'topic', name: topic }, topicKeys());
+  const change = await retentionChangeOf(topic, entries, values, () => brokerEntriesOf(cluster, ''));
+  return summarize(await new LossEstimator(cluster).estimate([change]));
+}
+
+async function retentionChangeOf(
+  topic: string,
+  entries: readonly ConfigEntry[],
+  values: Values,
+  readBrokerEntries: () => Promise<readonly ConfigEntry[]>,
+): Promise<RetentionChange> {
   // Synonyms are listed in order of precedence, so the first value of a name wins.
   const inherited = valuesOf(entries.flatMap(({ synonyms }) => synonyms.toReversed()));
   // DescribeConfigs omits a default in hours or minutes from a topic's synonyms, so only a broker can tell.
   const needsBroker = values.get('retention.ms') === null && !inherited.has('log.retention.ms');
-  const view = new ConfigView(needsBroker ? valuesOf(await brokerEntriesOf(cluster, '')) : inherited);
+  const view = new ConfigView(needsBroker ? valuesOf(await readBrokerEntries()) : inherited);
   const configs = valuesOf(entries);
   const [before, after] = [retentionOf(configs, view), retentionOf(withChanges(configs, values), view)];
-  return summarize(await new LossEstimator(cluster).estimate([{ topic, before, after, ...topicKindOf(configs) }]));
+  return { topic, before, after, ...topicKindOf(configs) };
 }
 
 /** An empty `brokerId` stands for the default of all brokers, which is evaluated with the config file of one of them. */

@@ -108,10 +108,9 @@ export async function describeConfigs(
       },
       { what: 'describe configs' },
     );
+    const byResource = new Map(body.results.map((one) => [`${one.resourceType} ${one.resourceName}`, one]));
     for (const resource of group) {
-      const result = body.results.find(
-        (one) => one.resourceName === resource.name && one.resourceType === resourceTypes[resource.type],
-      );
+      const result = byResource.get(`${resourceTypes[resource.type]} ${resource.name}`);
       const entries = (result?.configs ?? []).map(toEntry).sort((a, b) => (a.name < b.name ? -1 : 1));
       results.set(resource, { ...outcomeOf(resource.name, result?.errorCode ?? -1, result?.errorMessage), entries });
     }
@@ -173,6 +172,11 @@ export interface ConfigChange {
   readonly value: string | null;
 }
 
+export interface TopicConfigChanges {
+  readonly name: string;
+  readonly changes: readonly ConfigChange[];
+}
+
 const operations: Readonly<Record<ConfigChange['operation'], number>> = { set: 0, delete: 1, append: 2, subtract: 3 };
 
 /** A change of one broker's configs goes to that broker. If it is down, any other broker accepts a removal. */
@@ -182,20 +186,7 @@ export async function alterConfigs(
   changes: readonly ConfigChange[],
   options: { readonly validateOnly?: boolean } = {},
 ): Promise<Outcome> {
-  const draft = {
-    resources: [
-      {
-        resourceType: resourceTypes[resource.type],
-        resourceName: resource.name,
-        configs: changes.map((change) => ({
-          name: change.key,
-          configOperation: operations[change.operation],
-          value: change.value,
-        })),
-      },
-    ],
-    validateOnly: options.validateOnly ?? false,
-  };
+  const draft = { resources: [toWireAlteration(resource, changes)], validateOnly: options.validateOnly ?? false };
   return cluster.retrying(
     async () => {
       const nodeId = [...byNode([resource]).keys()][0] ?? anyNode;
@@ -215,17 +206,39 @@ export async function alterConfigs(
   );
 }
 
+/** Changes the configs of many topics in one request. Returns one outcome per topic, in order. */
+export async function alterTopicConfigs(
+  cluster: Cluster,
+  topics: readonly TopicConfigChanges[],
+  { validateOnly = false } = {},
+): Promise<Outcome[]> {
+  const resources = topics.map(({ name, changes }) => toWireAlteration({ type: 'topic', name }, changes));
+  return cluster.retrying(
+    async () => {
+      const { responses } = await cluster.callAny(apis.incrementalAlterConfigs, { resources, validateOnly });
+      expectNoRetriable(responses.filter(({ errorCode }) => errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
+      const byName = new Map(responses.map((response) => [response.resourceName, response]));
+      return topics.map(({ name }) => outcomeOf(name, byName.get(name)?.errorCode ?? -1, byName.get(name)?.errorMessage));
+    },
+    { what: 'alter configs of topics' },
+  );
+}
+
+function toWireAlteration({ type, name }: ConfigResource, changes: readonly ConfigChange[]) {
+  return {
+    resourceType: resourceTypes[type],
+    resourceName: name,
+    configs: changes.map(({ key, operation, value }) => ({ name: key, configOperation: operations[operation], value })),
+  };
+}
+
 const anyNode = -1;
 
 /** Groups resources by the broker that must handle them. */
 function byNode(resources: readonly ConfigResource[]): Map<number, ConfigResource[]> {
-  const groups = new Map<number, ConfigResource[]>();
-  for (const resource of resources) {
-    const isOneBroker = (resource.type === 'broker' || resource.type === 'broker-logger') && resource.name !== '';
-    const nodeId = isOneBroker ? Number(resource.name) : anyNode;
-    groups.set(nodeId, [...(groups.get(nodeId) ?? []), resource]);
-  }
-  return groups;
+  return Map.groupBy(resources, ({ type, name }) =>
+    (type === 'broker' || type === 'broker-logger') && name !== '' ? Number(name) : anyNode,
+  );
 }
 
 function callNodeOrAny<Draft, Body>(

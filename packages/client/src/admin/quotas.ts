@@ -50,9 +50,10 @@ export async function alterQuotas(
   cluster: Cluster,
   entity: QuotaEntity,
   values: Readonly<Record<string, number | null>>,
+  { validateOnly = false } = {},
 ): Promise<Outcome> {
   const ops = Object.entries(values).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
-  const draft = { entries: [{ entity: partsOf(entity), ops }], validateOnly: false };
+  const draft = { entries: [{ entity: partsOf(entity), ops }], validateOnly };
   return cluster.retrying(
     async () => {
       const { entries } = await cluster.callAny(apis.alterClientQuotas, draft);

@@ -143,7 +143,12 @@ export class LossEstimator {
 }
 
 export function canDeleteRecords(change: RetentionChange): boolean {
-  return reasonsOf(tighteningOf(change)).length > 0;
+  return describeTightening(change).length > 0;
+}
+
+/** Describes the records that only the new rules delete, such as "those older than 1 h", whether or not the topic has any. */
+export function describeTightening(change: RetentionChange): string[] {
+  return reasonsOf(tighteningOf(change));
 }
 
 function tighteningOf({ before, after, isMirrored }: RetentionChange): Tightening {

@@ -5,7 +5,7 @@ import { ErrorCode, zeroUuid, type DescribeTopicPartitionsResponse } from '@jack
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { errorText } from '../error-texts.ts';
-import { KafkaError, UnsupportedError } from '../errors.ts';
+import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
 import type { ClusterMetadata, PartitionMetadata, TopicMetadata } from '../metadata.ts';
 import type { TopicPartition } from '../records.ts';
 import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
@@ -116,6 +116,24 @@ export async function deleteTopics(cluster: Cluster, names: readonly string[], o
   );
   for (const name of names) cluster.forgetTopic(name);
   return outcomes;
+}
+
+/** Returns the topics and groups whose deletion the brokers would reject. Throws UnsupportedError on Apache Kafka. */
+export async function findUndeletable(
+  cluster: Cluster,
+  topicNames: readonly string[],
+  groupIds: readonly string[] = [],
+): Promise<{ topics: Outcome[]; groups: Outcome[] }> {
+  const validate = async () => {
+    const response = await cluster.callAny(apis.validateDeletion, { topicNames, groupIds });
+    expectSuccess(response.errorCode);
+    return response;
+  };
+  const { rejectedTopics, rejectedGroups } = await cluster.retrying(validate, { what: 'validate a deletion' });
+  return {
+    topics: rejectedTopics.map(({ name, errorCode, errorMessage }) => outcomeOf(name, errorCode, errorMessage)),
+    groups: rejectedGroups.map(({ name, errorCode, errorMessage }) => outcomeOf(name, errorCode, errorMessage)),
+  };
 }
 
 export interface PartitionIncrease {

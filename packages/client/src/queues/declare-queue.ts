@@ -104,7 +104,7 @@ function refusalOf(queue: string, differences: readonly OptionDifference[], isJa
 }
 
 /** Whether the change could delete jobs, free ids early or reorder jobs. */
-function isUnsafe(change: Difference): boolean {
+export function isUnsafe(change: Difference): boolean {
   const { key, value, actual } = change;
   const msOf = (text: string): number => (Number(text) === unlimited ? Infinity : Number(text));
   if (key === 'retention.ms' || key === dedupWindowKey) return msOf(value) < msOf(actual);

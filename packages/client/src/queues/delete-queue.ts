@@ -1,12 +1,12 @@
 /** Deletes a queue's topics and its group. The group's configs go last, so that a second call can finish after a failure. */
-import { apis, ErrorCode, queueNames, redriveLogOf } from '@jackdaw/protocol';
+import { ErrorCode, queueNames, redriveLogOf } from '@jackdaw/protocol';
 import { alterConfigs, describeConfigs } from '../admin/configs.ts';
 import { deleteGroups } from '../admin/groups.ts';
 import type { Outcome } from '../admin/outcome.ts';
 import { describeShareGroup } from '../admin/share-groups.ts';
-import { deleteTopics } from '../admin/topics.ts';
+import { deleteTopics, findUndeletable } from '../admin/topics.ts';
 import type { Cluster } from '../cluster.ts';
-import { expectSuccess, KafkaError, UnsupportedError } from '../errors.ts';
+import { KafkaError, UnsupportedError } from '../errors.ts';
 import { findQueues } from './find-queues.ts';
 import { QueueError, unknownQueue } from './queue-error.ts';
 
@@ -42,21 +42,11 @@ export async function deleteQueue(cluster: Cluster, name: string, { validateOnly
 
 /** Throws UnsupportedError on Apache Kafka, where a missing ACL can therefore stop the deletion halfway. */
 async function validateDeletion(cluster: Cluster, topicNames: readonly string[], groupIds: readonly string[]): Promise<void> {
-  const validate = async () => {
-    const response = await cluster.callAny(apis.validateDeletion, { topicNames, groupIds });
-    expectSuccess(response.errorCode);
-    return response;
-  };
-  const { rejectedTopics, rejectedGroups } = await cluster.retrying(validate, { what: 'validate the deletion of a queue' });
-  const protectedTopics = rejectedTopics.filter(({ errorCode }) => errorCode === ErrorCode.POLICY_VIOLATION);
+  const { topics, groups } = await findUndeletable(cluster, topicNames, groupIds);
+  const protectedTopics = topics.filter(({ error }) => error?.code === ErrorCode.POLICY_VIOLATION);
   if (protectedTopics.length > 0) throw protectedQueueError(protectedTopics.map(({ name }) => name));
-  for (const [kind, rejected] of Object.entries({ topic: rejectedTopics, group: rejectedGroups })) {
-    const outcomes = rejected.map(({ name, errorCode, errorMessage }) => ({
-      name,
-      error: new KafkaError(errorCode, errorMessage),
-    }));
-    expectDeleted(kind, outcomes, false);
-  }
+  expectDeleted('topic', topics, false);
+  expectDeleted('group', groups, false);
 }
 
 function protectedQueueError(protectedTopics: readonly string[]): KafkaError {

@@ -3,13 +3,9 @@
  */
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
+import { checkCompatibility } from '../../schema/compatibility.ts';
 import { registryOf, RegistryError, type RegistryClient } from '../../schema/registry-client.ts';
-import { readSchema, withSchema, type SentSchema, type SubjectSchemaArguments } from '../../schema/schema-file.ts';
-
-interface Verdict {
-  readonly is_compatible: boolean;
-  readonly messages?: readonly string[];
-}
+import { readSchema, withSchema } from '../../schema/schema-file.ts';
 
 export const command = defineCommand({
   build: (yargs) => withSchema(yargs),
@@ -41,22 +37,6 @@ async function hasVersions(registry: RegistryClient, subject: string): Promise<b
     return true;
   } catch (error) {
     if (error instanceof RegistryError && error.registryCode === 40401) return false;
-    throw error;
-  }
-}
-
-/** Runs the compatibility check. A subject without versions accepts any schema, but older registries report it as not found. */
-async function checkCompatibility(
-  registry: RegistryClient,
-  sent: SentSchema,
-  { subject, normalize }: SubjectSchemaArguments,
-): Promise<Verdict> {
-  const query = normalize === true ? 'verbose=true&normalize=true' : 'verbose=true';
-  const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions?${query}`;
-  try {
-    return await registry.request<Verdict>(path, { method: 'POST', body: sent });
-  } catch (error) {
-    if (error instanceof RegistryError && error.registryCode === 40401) return { is_compatible: true };
     throw error;
   }
 }

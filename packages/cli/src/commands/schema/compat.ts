@@ -2,13 +2,10 @@
  * `jackdaw schema compat`: shows or sets the compatibility level of a subject, or the global default.
  */
 import { defineCommand } from '../../command.ts';
-import { UsageError } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
-import { nearestName } from '../../input/suggest.ts';
 import { renderFacts } from '../../output/table.ts';
+import { expectLevel, levelNamed, levels } from '../../schema/compatibility.ts';
 import { registryOf, registryOption } from '../../schema/registry-client.ts';
-
-const levels = ['none', 'backward', 'forward', 'full', 'backward_transitive', 'forward_transitive', 'full_transitive'] as const;
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -39,18 +36,3 @@ export const command = defineCommand({
     });
   },
 });
-
-function levelNamed(text: string): string | undefined {
-  const name = text.toLowerCase().replaceAll('-', '_');
-  return levels.find((level) => level === name)?.toUpperCase();
-}
-
-function expectLevel(text: string): string {
-  const level = levelNamed(text);
-  if (level !== undefined) return level;
-  const nearest = nearestName(text.toLowerCase(), levels);
-  throw new UsageError(
-    `"${text}" is not a compatibility level`,
-    nearest === undefined ? `one of ${levels.join(', ')}` : `did you mean ${nearest}?`,
-  );
-}

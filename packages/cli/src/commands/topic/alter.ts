@@ -30,18 +30,23 @@ export const command = defineCommand({
     }
     const cluster = await context.connect();
     const validateOnly = args['validate-only'];
-    for (const { name, error } of changes.length === 0 ? [] : await describeTopics(cluster, names)) {
+    const described = await describeTopics(cluster, names);
+    for (const { name, error } of changes.length === 0 ? [] : described) {
       if (error?.codeName === 'UNKNOWN_TOPIC_OR_PARTITION') continue;
       await confirmConfigChange(context, cluster, { type: 'topic', name }, changes, { mayAsk: !validateOnly });
     }
-    if (args.partitions !== undefined) await warnOfUncommittedGroups(context.out, cluster, names);
+    const { partitions } = args;
+    const growing = described
+      .filter(({ topic }) => partitions !== undefined && topic?.partitions.length !== partitions)
+      .map(({ name }) => name);
+    if (growing.length > 0) await warnOfUncommittedGroups(context.out, cluster, growing);
     const outcomes: Outcome[] = [];
     for (const name of names) {
-      const change = { name, validateOnly, changes, ...(args.partitions === undefined ? {} : { partitions: args.partitions }) };
+      const change = { name, validateOnly, changes, partitions: growing.includes(name) ? partitions : undefined };
       outcomes.push(await alterOne(cluster, change));
     }
     return printOutcomes(context.out, outcomes, {
-      done: validateOnly ? 'valid' : 'altered',
+      done: (name) => (changes.length === 0 && !growing.includes(name) ? 'unchanged' : validateOnly ? 'valid' : 'altered'),
       kafkaDone: (name) => (changes.length > 0 ? `Completed updating config for topic ${name}.` : ''),
       kafkaFailed: (_name, message) => `Error while executing topic command : ${message}`,
     });
@@ -58,7 +63,8 @@ export function changesOf(sets: readonly string[], deletes: readonly string[]): 
 
 interface TopicChange {
   readonly name: string;
-  readonly partitions?: number;
+  /** Undefined if the number of partitions stays. */
+  readonly partitions: number | undefined;
   readonly changes: readonly ConfigChange[];
   readonly validateOnly: boolean;
 }
