@@ -103,7 +103,6 @@ export { sleepUnlessAborted } from './sleep.ts';
 export { softwareVersion } from './software-version.ts';
 export { realTime } from './real-time.ts';
 export { systemClientPlatform } from './system-client-platform.ts';
-export { configQuantityOf, sizeInBytes } from './units.ts';
 export {
   applyOffsetReset,
   describeGroupActivity,
@@ -401,7 +400,7 @@ export {
   type JobPageQuery,
   type TimedJob,
 } from './queues/job-admin.ts';
-export { jobStates, type JobAction, type JobPosition, type JobQuery, type QueueJob } from './queues/job-store.ts';
+export { jobStates, type JobAction, type JobPosition, type JobQuery, type JobState, type QueueJob } from './queues/job-store.ts';
 export { searchedFinishedJobs } from './queues/queued-jobs.ts';
 export { declareQueue } from './queues/declare-queue.ts';
 export { queueSettingsMaxAgeMs, updateQueue } from './queues/update-queue.ts';

@@ -5,12 +5,6 @@
  */
 import { ErrorCode, type ErrorName } from './error-codes.ts';
 
-/** Formats an ACL's resource name. A prefix ends in `*`, so a literal name that could be mistaken for one is marked. */
-export function aclResourceName(name: string, isPrefix: boolean): string {
-  if (isPrefix) return name.includes('*') ? `${name} (prefix)` : `${name}*`;
-  return name !== '*' && name.includes('*') ? `${name} (literal)` : name;
-}
-
 export const AclOperation = {
   UNKNOWN: 0,
   ANY: 1,

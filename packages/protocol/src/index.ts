@@ -8,7 +8,6 @@ export {
   AclPattern,
   AclPermission,
   AclResource,
-  aclResourceName,
   clusterResourceName,
   operationsOfResource,
   authorizationErrorFor,

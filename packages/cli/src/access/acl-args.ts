@@ -3,11 +3,11 @@
  *
  * A resource name with a trailing `*` is a prefix pattern. Kafka's tools need a separate option for that.
  */
+import { aclPrincipalOf, aclResourceName, parseAclResourceName } from '@jackdaw/base/notation';
 import type { Acl } from '@jackdaw/client';
 import {
   AclOperation,
   AclResource,
-  aclResourceName,
   clusterResourceName,
   operationsOfResource,
   type AclOperationName,
@@ -77,14 +77,14 @@ function patternOf(given: string | undefined): AclPatternName | null {
 function resourceOf(resourceType: AclResourceName, name: string, pattern: AclPatternName | null): Resource {
   if (name === '') throw new UsageError('the resource name is empty', 'use * to match all resources');
   if (pattern !== null) return { resourceType, resourceName: name, patternType: pattern };
-  const isPrefix = name.length > 1 && name.endsWith('*');
-  return { resourceType, resourceName: isPrefix ? name.slice(0, -1) : name, patternType: isPrefix ? 'PREFIXED' : 'LITERAL' };
+  const { name: resourceName, isPrefix } = parseAclResourceName(name);
+  return { resourceType, resourceName, patternType: isPrefix ? 'PREFIXED' : 'LITERAL' };
 }
 
 /** Adds the `User:` prefix unless the name already has a principal type. `*` matches every user. */
 export function principalOf(name: string): string {
   if (name === '') throw new UsageError('the user name is empty', 'use "*" to match all users');
-  return /^[A-Za-z]+:/.test(name) ? name : `User:${name}`;
+  return aclPrincipalOf(name);
 }
 
 /** The operations that kafka-acls grants for `--producer` and `--consumer`. */

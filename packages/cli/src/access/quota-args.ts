@@ -1,46 +1,17 @@
 /**
  * Parses quota command-line arguments: the entity and the limits. Accepts both short names and Kafka's config keys.
  */
+import { quotaTypes, type QuotaType } from '@jackdaw/base/notation';
 import type { QuotaEntity } from '@jackdaw/client';
 import type { Argv } from 'yargs';
 import { UsageError } from '../failure.ts';
 import { text } from '../input/options.ts';
-import { formatBytes, parseBytes } from '../input/quantities.ts';
 import { nearestName } from '../input/suggest.ts';
 
-interface QuotaType {
-  readonly word: string;
-  readonly key: string;
-  readonly parse: (given: string, word: string) => number;
-  readonly show: (value: number) => string;
-}
-
-const rate = (given: string, word: string): number => {
-  const value = /^\d+(\.\d+)?$/.test(given.replace(/\/s$/, '')) ? Number(given.replace(/\/s$/, '')) : Number.NaN;
-  if (Number.isNaN(value)) throw new UsageError(`${word}: "${given}" is not a valid rate per second`, `for example ${word}=5`);
+export function parseQuotaValue({ word, parse, expected, example }: QuotaType, given: string): number {
+  const value = parse(given);
+  if (value === null) throw new UsageError(`${word}: "${given}" is not ${expected}`, `for example ${word}=${example}`);
   return value;
-};
-
-export const quotaTypes: readonly QuotaType[] = [
-  { word: 'produce', key: 'producer_byte_rate', parse: byteRate, show: (value) => `${formatBytes(value)}/s` },
-  { word: 'consume', key: 'consumer_byte_rate', parse: byteRate, show: (value) => `${formatBytes(value)}/s` },
-  {
-    word: 'request',
-    key: 'request_percentage',
-    parse: (given, word) => {
-      const percent = given.replace(/%$/, '');
-      if (!/^\d+(\.\d+)?$/.test(percent))
-        throw new UsageError(`${word}: "${given}" is not a percentage`, `for example ${word}=50%`);
-      return Number(percent);
-    },
-    show: (value) => `${value}%`,
-  },
-  { word: 'changes', key: 'controller_mutation_rate', parse: rate, show: (value) => `${value}/s` },
-  { word: 'connections', key: 'connection_creation_rate', parse: rate, show: (value) => `${value}/s` },
-];
-
-function byteRate(given: string, word: string): number {
-  return parseBytes(given.replace(/\/s$/, ''), word);
 }
 
 export interface EntityArgs {
@@ -99,7 +70,7 @@ export function expectEntity(args: EntityArgs): QuotaEntity {
  * them.
  */
 export function expectApplicableQuota(word: string, entity: QuotaEntity): void {
-  const isIpQuota = word === 'connections';
+  const isIpQuota = parseQuotaType(word).isForIp;
   if (isIpQuota === 'ip' in entity) return;
   const hint = isIpQuota ? 'use --ip ADDRESS or --ip-defaults' : 'IP addresses support only the connections quota';
   throw new UsageError(`the ${word} quota does not apply to ${isIpQuota ? 'users and clients' : 'IP addresses'}`, hint);

@@ -1,9 +1,9 @@
 /**
  * Formats quotas as a table and in the output format of kafka-configs.
  */
+import { quotaTypes } from '@jackdaw/base/notation';
 import { quotaEntityText, type EntityQuotas, type QuotaEntity } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
-import { quotaTypes } from './quota-args.ts';
 
 export function quotaListing(quotas: readonly EntityQuotas[], whenEmpty: string): Listing<EntityQuotas> {
   const rows = quotas.map(inColumnOrder).toSorted((a, b) => (quotaEntityText(a.entity) < quotaEntityText(b.entity) ? -1 : 1));

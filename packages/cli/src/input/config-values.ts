@@ -1,7 +1,7 @@
 /**
  * Converts between config values and their readable forms, such as `7d` for `retention.ms` or `10GiB` for `retention.bytes`.
  */
-import { configQuantityOf } from '@jackdaw/client';
+import { configQuantityOf } from '@jackdaw/base/notation';
 import { formatBytes, formatDuration, parseBytes, parseDuration, parsePairs } from './quantities.ts';
 
 const durationKey = /\.ms$/;

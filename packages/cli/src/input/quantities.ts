@@ -4,8 +4,10 @@
  * Every parser throws a UsageError that names the option, so that the user knows what to correct.
  */
 import { parseDuration as parseDurationText, parseTimestamp as parseTimestampText } from '@jackdaw/base';
-import { sizeInBytes } from '@jackdaw/client';
+import { parseInteger as parseIntegerText, sizeInBytes, type IntegerRange } from '@jackdaw/base/notation';
 import { UsageError } from '../failure.ts';
+
+export { formatBytes, formatDuration, type IntegerRange } from '@jackdaw/base/notation';
 
 /** Parses a duration such as "30s", "1h30m" or "PT5M". A plain number is milliseconds, and may have a fraction. */
 export function parseDuration(text: string, option: string): number {
@@ -57,17 +59,9 @@ interface ZonelessTime {
   readonly timeMs: number;
 }
 
-export interface IntegerRange {
-  readonly min?: number;
-  readonly max?: number;
-}
-
 export function parseInteger(text: string, option: string, range: IntegerRange = {}): number {
-  const min = range.min ?? Number.MIN_SAFE_INTEGER;
-  const max = range.max ?? Number.MAX_SAFE_INTEGER;
-  const value = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN;
-  if (Number.isNaN(value)) throw new UsageError(`${option}: "${text}" is not a whole number`);
-  if (value < min || value > max) throw new UsageError(`${option}: ${text} is outside ${min}..${max}`);
+  const value = parseIntegerText(text, range);
+  if (typeof value === 'string') throw new UsageError(`${option}: ${value}`);
   return value;
 }
 
@@ -97,36 +91,4 @@ export function parseBytes(text: string, option: string): number {
   if (bytes === null)
     throw new UsageError(`${option}: "${text}" is not a number of bytes`, 'for example 10MB, 512KiB or 1048576');
   return bytes;
-}
-
-/** Formats a byte count in binary units, such as "1.5 KiB" for 1536. */
-export function formatBytes(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-  let value = bytes;
-  let unit = 0;
-  while (Math.abs(value) >= 1024 && unit < units.length - 1) {
-    value /= 1024;
-    unit++;
-  }
-  return unit === 0 ? `${bytes} B` : `${value.toFixed(value < 10 ? 1 : 0)} ${units[unit]}`;
-}
-
-/** Formats a duration with its two largest units, such as "1d2h" for 93_784_000. */
-export function formatDuration(durationMs: number): string {
-  if (durationMs < 1000) return `${Math.round(durationMs)}ms`;
-  const units: readonly (readonly [string, number])[] = [
-    ['d', 86_400_000],
-    ['h', 3_600_000],
-    ['m', 60_000],
-    ['s', 1000],
-  ];
-  let rest = Math.floor(durationMs / 1000) * 1000;
-  const parts: string[] = [];
-  for (const [name, sizeMs] of units) {
-    const count = Math.floor(rest / sizeMs);
-    rest -= count * sizeMs;
-    if (count > 0 || parts.length > 0) parts.push(`${count}${name}`);
-    if (parts.length === 2) break;
-  }
-  return parts.filter((part, i) => i === 0 || !part.startsWith('0')).join('');
 }

@@ -2,6 +2,7 @@
  * Parses an input line into a record: a plain value, a key and value with a separator, a format such as `%k %v`, or leading
  * headers as in kafka-console-producer. Bytes are preserved regardless of their encoding.
  */
+import { parseHeader as parseHeaderText } from '@jackdaw/base/notation';
 import { UsageError } from '../failure.ts';
 
 export interface LineRecord {
@@ -128,7 +129,7 @@ export function unescapeValues(properties: ReadonlyMap<string, string>, names: r
 
 /** Parses a `-H` argument of the form "name:value". */
 export function parseHeader(text: string): { key: string; value: string } {
-  const at = text.search(/[:=]/);
-  if (at <= 0) throw new UsageError(`--header: "${text}" is not name:value`);
-  return { key: text.slice(0, at), value: text.slice(at + 1) };
+  const header = parseHeaderText(text);
+  if (typeof header === 'string') throw new UsageError(`--header: ${header}`);
+  return header;
 }

@@ -39,6 +39,13 @@ export interface BrokerRow {
   readonly port: number;
   readonly rack: string | null;
   readonly state: 'online' | 'draining' | 'fenced' | 'offline';
+  /** Present if the broker counts as offline only because it does not respond. Without a controller, no broker is fenced. */
+  readonly isUnreachable?: true;
+  /**
+   * Present while the broker is marked for draining, even if it is offline. `paused` means that no replica moves, because
+   * balancing is paused. `done` means that the broker has no replicas left.
+   */
+  readonly drain?: 'moving' | 'paused' | 'done';
   /** Present if the broker is sidelined or reports a hung disk. */
   readonly fault?: { readonly isSidelined: boolean; readonly reason: string; readonly detail: string; readonly sinceMs: number };
   readonly isController: boolean;
@@ -95,6 +102,8 @@ export interface TimelineEvent {
    * series of leader changes.
    */
   readonly lastMs: number;
+  /** Present if the broker learned of this event late, so that the durations of the whole incident are unknown. */
+  readonly isTimeUnknown?: true;
   readonly brokerId: number | null;
   /** The number of affected partitions, if applicable. */
   readonly count: number | null;
@@ -125,4 +134,6 @@ export type ConsoleEvent =
   | { readonly type: 'timeline'; readonly data: TimelineEvent }
   /** Sent when the partitions of a topic that the page follows have changed. */
   | { readonly type: 'partitions'; readonly data: { readonly topic: string; readonly partitions: readonly PartitionCell[] } }
+  /** With `?heartbeat=1`, sent at once and then every two seconds, so that a page notices a broker that hangs. */
+  | { readonly type: 'heartbeat'; readonly data: null }
   | { readonly type: 'history'; readonly data: HistoryPoint };

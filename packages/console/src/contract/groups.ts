@@ -105,10 +105,30 @@ export interface GroupDetail extends GroupRow {
     readonly lag: number | null;
     readonly memberId: string | null;
   })[];
+  /** Present if a live reset protects offsets from stale commits. A member would start at `resumeOffset`. */
+  readonly protectedOffsets?: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    readonly untilMs: number;
+    readonly resumeOffset: number;
+  }[];
   /** Null unless this is a share group. */
   readonly share: ShareDetail | null;
   /** Null unless this is a streams group. */
   readonly streams: StreamsDetail | null;
+}
+
+/** The open transactions at which a group's `read_committed` consumers must wait. */
+export interface BlockingTransactions {
+  readonly transactions: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    /** The transaction's first offset in the partition. */
+    readonly offset: number;
+    /** Null, like `startedAt`, if the user may not describe the transactional id, or no coordinator knows the transaction. */
+    readonly transactionalId: string | null;
+    readonly startedAt: number | null;
+  }[];
 }
 
 /** A streams group's topology and tasks. */
@@ -157,7 +177,13 @@ export interface ShareDetail {
   /** True if the records of each key are delivered one at a time, in order. */
   readonly isOrdered: boolean;
   /** The dead-letter topic, which other groups may share. Null if none is configured. */
-  readonly deadLetters: { readonly topic: string; readonly records: number; readonly offline: number } | null;
+  readonly deadLetters: {
+    readonly topic: string;
+    readonly records: number;
+    /** The records that have been neither redriven nor discarded. Absent if that is unknown. */
+    readonly pending?: number;
+    readonly offline: number;
+  } | null;
   /**
    * The partitions that have active members. The counts cover each partition's in-flight range, which includes finished records
    * as long as an earlier record is unfinished.
@@ -212,6 +238,8 @@ export interface LiveReport {
   readonly effects: readonly string[];
   /** Says until when the new offsets are protected from stale commits. Null in a dry run, and if none is. */
   readonly protection: string | null;
+  /** The time in `protection`. */
+  readonly protectedUntilMs?: number;
   /** The changed partitions that the group consumes. Empty in a dry run. */
   readonly owners: readonly {
     readonly topic: string;
@@ -284,6 +312,10 @@ export interface Attention {
   readonly deadLetters: readonly DeadLetterSummary[];
   /** The number of non-empty dead-letter topics that were not checked, because a request checks only a limited number. */
   readonly uncheckedTopics: number;
+  /** The problems of the backup. Absent if there are none, or if the user may not describe the cluster. */
+  readonly backupProblems?: readonly string[];
+  /** The partitions with damaged data that the user may describe. The overview's `reasons` only count them. */
+  readonly damagedPartitions?: readonly { readonly brokerId: number; readonly names: readonly string[] }[];
   /** The queues that have waiting jobs but no workers, and are not paused. Absent if there are none. */
   readonly queuesWithoutWorkers?: readonly { readonly name: string; readonly waiting: number }[];
 }

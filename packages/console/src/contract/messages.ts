@@ -50,7 +50,7 @@ export interface Bytes {
   readonly text?: string;
   readonly base64?: string;
   readonly size: number;
-  /** Set if the bytes are truncated. `download` returns them in full. */
+  /** Set if the bytes are truncated. `record` and `download` return them in full. */
   readonly isCut?: true;
   /** The decoded JSON, if the bytes were serialized with a schema from the cluster's registry. */
   readonly data?: {
@@ -75,6 +75,8 @@ export interface Message {
   readonly key: Bytes | null;
   readonly value: Bytes | null;
   readonly headers: readonly { readonly key: string; readonly value: Bytes | null }[];
+  /** The number of further headers, if `headers` has only the first 100. */
+  readonly omittedHeaders?: number;
 }
 
 export interface TailProgress {
@@ -88,7 +90,7 @@ export interface NewMessage {
   readonly partition?: number;
   readonly key?: NewData | null;
   readonly value: NewData | null;
-  readonly headers?: readonly { readonly key: string; readonly value: string }[];
+  readonly headers?: readonly { readonly key: string; readonly value: string | { readonly base64: string } | null }[];
   /** True to write text as it is, even if the topic has a schema. */
   readonly isRaw?: boolean;
 }

@@ -9,6 +9,39 @@ export interface TransactionRow {
   readonly startedAt: number | null;
   readonly timeoutMs: number;
   readonly partitions: readonly { readonly topic: string; readonly partition: number }[];
+  /** True if the user has `WRITE` on the transactional id, which an abort needs. */
+  readonly canAbort?: boolean;
+}
+
+export interface Transactions extends Page<TransactionRow> {
+  /** Present if some brokers did not respond, so that the transactions that they coordinate are missing. */
+  readonly unreachableBrokers?: readonly number[];
+}
+
+export interface AbortRequest {
+  /** The row's `startedAt`. If that transaction is no longer open, the request fails with 409 `TRANSACTION_ENDED`. */
+  readonly startedAt?: number;
+}
+
+export interface PlannedMove {
+  readonly topic: string;
+  readonly partition: number;
+  /** The target replicas, with the preferred leader first. */
+  readonly to: readonly number[];
+}
+
+/** The reassignments that were started, or would be in a dry run. */
+export interface StartedMoves {
+  readonly moves: readonly (PlannedMove & { readonly from: readonly number[] })[];
+}
+
+export interface CancelRequest {
+  /** Only these reassignments are cancelled. One that has ended, or has another target by now, is left out of the response. */
+  readonly moves?: readonly PlannedMove[];
+}
+
+export interface CancelledMoves {
+  readonly cancelled: readonly { readonly topic: string; readonly partition: number }[];
 }
 
 export interface Moves {
@@ -41,6 +74,8 @@ export interface MirroredTopicRow {
   readonly mirror: string;
   /** `mirroring`, `finishing` (promoted once the last record is copied) or `promoting` (promoted without waiting). */
   readonly state: string;
+  /** Present while the topic's mirror is paused, so that nothing is copied. */
+  readonly isPaused?: true;
   readonly partitions: number;
   /** The mirror lag in offsets, or null if unknown. */
   readonly missing: number | null;
@@ -94,5 +129,7 @@ export interface RestorePoint {
     readonly topics: number;
     readonly partitions: number;
     readonly sizeBytes: number;
+    /** With `?topic=`, whether the point has that topic. Absent if that is unknown. */
+    readonly hasTopic?: boolean;
   } | null;
 }

@@ -1,5 +1,5 @@
 /** Job queues and their jobs. */
-import type { QueueJob, TimedJob } from '@jackdaw/client';
+import type { JobState, QueueJob, TimedJob } from '@jackdaw/client';
 
 /** A count or a flag is null if it is unknown. */
 export interface QueueRow {
@@ -22,6 +22,11 @@ export interface QueueDetail extends QueueRow {
   readonly topicId: string;
   readonly rights: readonly ('alter-jobs' | 'pause' | 'delete')[];
   readonly canAddJobs: boolean;
+  /** The job states that the user may list, and those whose jobs the user may retry, remove and purge. */
+  readonly readableStates?: readonly JobState[];
+  readonly alterableStates?: readonly JobState[];
+  /** Present if the user lacks ACLs on the queue's other topics. It names them, and says what is hidden or denied. */
+  readonly accessWarning?: string;
 }
 
 /** A part is null if the user may not describe those configs. */
@@ -53,6 +58,8 @@ export type JobRow = QueueJob & Partial<TimedJob>;
 export interface JobList {
   readonly jobs: readonly JobRow[];
   readonly hasMore: boolean;
+  /** In a lookup by id alone, an older job with that id that has not finished, if the newest one has. */
+  readonly unfinished?: JobRow;
   /** With `order=newest`, the `cursor` of the next page, or null on the last one. */
   readonly nextCursor?: string | null;
 }

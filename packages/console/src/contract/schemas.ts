@@ -36,3 +36,12 @@ export interface SchemaCheck {
   readonly isCompatible: boolean;
   readonly problems: readonly string[];
 }
+
+export interface RegisteredVersion {
+  /** The schema id. */
+  readonly id: number;
+  /** Null if it could not be looked up. */
+  readonly version: number | null;
+  /** False if the subject already had this schema, as `version`. */
+  readonly isNew: boolean;
+}

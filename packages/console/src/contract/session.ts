@@ -31,6 +31,7 @@ export interface Session {
   readonly rights: {
     readonly describeCluster: boolean;
     readonly alterCluster: boolean;
+    /** True if the user may create at least one topic, for example under a prefix. */
     readonly createTopics: boolean;
     readonly describeConfigs: boolean;
     readonly alterConfigs: boolean;

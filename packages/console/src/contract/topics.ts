@@ -145,6 +145,14 @@ export interface NewTopic {
   readonly configs?: Readonly<Record<string, string>>;
 }
 
+export interface CreatedTopic {
+  readonly name: string;
+  readonly partitions: number;
+  readonly replicationFactor: number;
+  /** Present if a config is valid, but probably not what the user meant. */
+  readonly warnings?: readonly string[];
+}
+
 export interface ConfigEntry {
   readonly name: string;
   /** Null if the config is sensitive. */

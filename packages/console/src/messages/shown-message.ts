@@ -16,7 +16,7 @@ export function shownMessage({
   value,
   headers,
   status,
-}: Pick<ConsumedRecord, Exclude<keyof Message, 'status'>> & Pick<Message, 'status'>): Message {
+}: Pick<ConsumedRecord, Exclude<keyof Message, 'status' | 'omittedHeaders'>> & Pick<Message, 'status'>): Message {
   return {
     partition,
     offset,
@@ -27,6 +27,7 @@ export function shownMessage({
     headers: headers
       .slice(0, maxHeaders)
       .map((header) => ({ key: header.key.slice(0, maxHeaderBytes), value: shownBytes(header.value, maxHeaderBytes) })),
+    ...(headers.length > maxHeaders && { omittedHeaders: headers.length - maxHeaders }),
   };
 }
 

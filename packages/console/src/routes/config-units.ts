@@ -2,7 +2,7 @@
  * Converts config values such as `7d` or `10GiB` to the numbers that brokers expect.
  */
 import { parseDuration } from '@jackdaw/base';
-import { configQuantityOf, sizeInBytes } from '@jackdaw/client';
+import { configQuantityOf, sizeInBytes } from '@jackdaw/base/notation';
 import { badRequest, textsOf, type Fields } from '@jackdaw/http';
 import { maxNameLength } from '@jackdaw/protocol';
 

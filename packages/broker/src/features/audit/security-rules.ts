@@ -1,11 +1,11 @@
 /** Audit rules for ACLs, users, quotas and delegation tokens. Salts, keys and HMACs are never copied. */
+import { aclResourceName } from '@jackdaw/base/notation';
 import { timingSafeEqual } from 'node:crypto';
 import { quotaEntityKey, scramMechanisms, type AclBinding, type MetadataImage } from '@jackdaw/metadata';
 import {
   AclOperation,
   AclPattern,
   AclPermission,
-  aclResourceName,
   apis,
   ErrorCode,
   userImportOutcomes,

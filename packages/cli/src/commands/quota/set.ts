@@ -2,7 +2,7 @@
  * `jackdaw quota set`: sets quotas for a user, a client id or an IP address.
  */
 import { changeQuotas } from '../../access/alter-quotas.ts';
-import { expectEntity, expectApplicableQuota, parseQuotaType, withEntity } from '../../access/quota-args.ts';
+import { expectEntity, expectApplicableQuota, parseQuotaType, parseQuotaValue, withEntity } from '../../access/quota-args.ts';
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { parsePairs } from '../../input/quantities.ts';
@@ -19,9 +19,9 @@ export const command = defineCommand({
     if (pairs.size === 0) throw new UsageError('no quota specified', 'for example produce=10MB consume=20MB');
     const entity = expectEntity(args);
     const values = Array.from(pairs, ([given, value]) => {
-      const { word, key, parse } = parseQuotaType(given);
-      expectApplicableQuota(word, entity);
-      return [key, parse(value, word)] as const;
+      const type = parseQuotaType(given);
+      expectApplicableQuota(type.word, entity);
+      return [type.key, parseQuotaValue(type, value)] as const;
     });
     await changeQuotas(context, entity, Object.fromEntries(values));
   },
