@@ -7,11 +7,11 @@ import { setPassword } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { jackdaw } from './warm-jackdaw.ts';
 
-export async function startClusterWithUser(t: TestContext, topics: string[]) {
+export async function startClusterWithUser(t: TestContext, topics: string[], config: Record<string, number> = {}) {
   const cluster = await startCluster({
     secure: true,
     topics,
-    config: { 'authorizer.class.name': 'StandardAuthorizer' },
+    config: { 'authorizer.class.name': 'StandardAuthorizer', ...config },
   });
   t.after(() => cluster.stop());
   const login = cluster.login ?? assert.fail();

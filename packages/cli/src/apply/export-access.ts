@@ -1,10 +1,10 @@
 /** Writes the cluster's ACLs and quotas as the items of a file. */
 import { isDeepStrictEqual } from 'node:util';
 import { Document } from 'yaml';
+import { quotaTypes } from '@jackdaw/base/notation';
 import { listAcls, listQuotas, quotaEntityText, type Acl, type Cluster, type QuotaEntityType } from '@jackdaw/client';
 import { toKebabCase } from '../access/acl-args.ts';
 import { allAcls } from '../access/authorizer-settings.ts';
-import { quotaTypes } from '../access/quota-args.ts';
 import { aclShape, keyOfResource } from './acl-format.ts';
 import type { LeaveOut } from './export-topics.ts';
 import { idOf } from './plan-acls.ts';

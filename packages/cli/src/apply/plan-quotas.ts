@@ -1,6 +1,6 @@
 /** Plans the changes and the pruning of client quotas. */
+import { quotaTypes } from '@jackdaw/base/notation';
 import { alterQuotas, listQuotas, quotaEntityText, type Cluster, type EntityQuotas, type QuotaEntity } from '@jackdaw/client';
-import { quotaTypes } from '../access/quota-args.ts';
 import type { Plan, Step } from './plan.ts';
 import type { Location } from './problems.ts';
 import { quotaText, type DeclaredQuota } from './quota-format.ts';

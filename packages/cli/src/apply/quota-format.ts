@@ -1,6 +1,7 @@
 /** The `quotas` section of a file. An item has the options and the limits of `jackdaw quota set`. */
+import { quotaTypes } from '@jackdaw/base/notation';
 import type { EntityQuotas } from '@jackdaw/client';
-import { expectApplicableQuota, expectEntity, quotaTypes } from '../access/quota-args.ts';
+import { expectApplicableQuota, expectEntity, parseQuotaValue } from '../access/quota-args.ts';
 import { UsageError } from '../failure.ts';
 import { exactValue } from '../input/config-values.ts';
 import { atKey, boolean, converted, map, name, scalar, type Located, type Shape } from './shapes.ts';
@@ -11,7 +12,10 @@ export type DeclaredQuota = EntityQuotas & Located;
 export const defaultsKeys = { user: 'user-defaults', 'client-id': 'client-defaults', ip: 'ip-defaults' } as const;
 
 const limits = Object.fromEntries(
-  quotaTypes.map(({ word, key, parse }) => [word, scalar({ description: `Kafka's ${key}.`, type: ['string', 'number'] }, parse)]),
+  quotaTypes.map((type) => {
+    const schema = { description: `Kafka's ${type.key}, such as ${type.example}.`, type: ['string', 'number'] };
+    return [type.word, scalar(schema, (text) => parseQuotaValue(type, text))];
+  }),
 );
 
 const item = map(

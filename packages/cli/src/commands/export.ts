@@ -10,7 +10,7 @@ import { exportTopics } from '../apply/export-topics.ts';
 import { isText } from '../apply/print-plan.ts';
 import { isForbidden } from '../apply/problems.ts';
 import { defineCommand } from '../command.ts';
-import { describeFailure, UsageError } from '../failure.ts';
+import { describeFailure } from '../failure.ts';
 import { printable } from '../output/printable.ts';
 import { registryOf, registryOption } from '../schema/registry-client.ts';
 
@@ -21,7 +21,6 @@ export const command = defineCommand({
   build: (yargs) => yargs.option('schema-registry', registryOption),
   run: async (args, context) => {
     const { out } = context;
-    if (out.format === 'name') throw new UsageError('an export cannot be printed with -o name', 'use -o yaml or -o json');
     const cluster = await context.connect();
     const omissions: string[] = [];
     const leaveOut = (what: string): void => void omissions.push(what);
@@ -48,13 +47,20 @@ export const command = defineCommand({
           : await section('subjects', async () => exportSubjects(await registryOf(context, url), leaveOut)),
     };
     for (const what of omissions) out.warn(`left out ${what}`);
-    if (!isText(out) && out.format !== 'yaml') return out.sheet({ data, name: '', lines: () => [] });
+    if (!isText(out) && out.format !== 'yaml') return out.sheet({ data, name: namesIn(data).join('\n'), lines: () => [] });
     const text = omissions.map((what) => `# Left out ${printable(what)}\n`).join('') + yamlOf(data);
     // Only a terminal needs escaping, which would change a schema that has unusual characters.
     if (out.isTerminal) for (const line of text.trimEnd().split('\n')) out.line(line);
     else out.raw(text);
   },
 });
+
+/** Returns a line such as `topic orders` for each resource that has a name. */
+function namesIn(data: Readonly<Record<string, readonly object[] | undefined>>): string[] {
+  return Object.entries(data).flatMap(([section, items = []]) =>
+    items.flatMap((item) => ('name' in item ? [`${section.slice(0, -1)} ${String(item.name)}`] : [])),
+  );
+}
 
 function yamlOf(data: object): string {
   // Quote the names that a YAML 1.1 parser would take for something else, such as `no`.
