@@ -152,7 +152,7 @@ export {
   type UnreadRecords,
 } from './admin/unread-records.ts';
 export { PageReader, type PageReaderOptions } from './redrive/page-reader.ts';
-export { previewConfigChange, previewRetentionChanges, type ConfigPreview } from './admin/config-preview.ts';
+export { findMissingUnits, previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
 export {
   applyTrim,
   deliveryDelayKey,
@@ -223,6 +223,7 @@ export { findNearLimits, nearLimitWarning, type BrokerLimit } from './admin/limi
 export { describePrincipal, fetchGroupAclWarning, type PrincipalDescription } from './admin/principal.ts';
 export { describeSickBrokers, readmitBroker, sidelineBroker, type BrokerFault, type SickBroker } from './admin/sick-brokers.ts';
 export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
+export { previewRetentionChanges } from './admin/config-preview.ts';
 export { checkAcl, fetchAclObstacle } from './admin/acl-checks.ts';
 export {
   aclFilterToWire,
@@ -394,6 +395,7 @@ export { unfinishedJobs, type JobProgress } from './moves/unfinished-jobs.ts';
 export { parseFormerTopics } from './redrive/former-topics.ts';
 export { parseRedriveEntry, redriveEntryOf, redriveKeysOf } from './redrive/redrive-log.ts';
 export { clampRanges, mergeRanges, rangeAt, subtractRanges, type OffsetRange } from './redrive/offset-ranges.ts';
+export { findQueues } from './queues/find-queues.ts';
 export { deleteQueue } from './queues/delete-queue.ts';
 export {
   defaultListedJobs,

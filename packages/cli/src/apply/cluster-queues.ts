@@ -1,5 +1,13 @@
 /** Finds the queues among the topics, and derives the options that would create each of them. */
-import { describeConfigs, orderKey, rateIntervalKey, rateLimitKey, type Cluster, type QueueOptions } from '@jackdaw/client';
+import {
+  describeConfigs,
+  describeQueueSupport,
+  orderKey,
+  rateIntervalKey,
+  rateLimitKey,
+  type Cluster,
+  type QueueOptions,
+} from '@jackdaw/client';
 import {
   deadLetterTopicKey,
   dedupUntilFinishedKey,
@@ -33,12 +41,19 @@ export async function readQueues(cluster: Cluster, topics: ClusterTopics): Promi
   const resources = candidates.map(({ name }) => ({ type: 'group' as const, name: queueNames(name).groupId }));
   const groups = await describeConfigs(cluster.probing(), resources);
   const queues = new Map<string, ClusterQueue>();
+  let support: { readonly isJackdaw: boolean } | undefined;
   for (const [i, jobs] of candidates.entries()) {
     const { name } = jobs;
     const { entries = [], error } = groups[i] ?? {};
     const group = new Map(entries.filter(({ source }) => source === 'group').map((entry) => [entry.name, entry.value ?? '']));
-    const isQueue = isMarked(jobs) || queueKindOf(name, { deadLetterTopic: group.get(deadLetterTopicKey) }) !== 'none';
-    if (!isQueue && error === undefined) continue;
+    if (!isMarked(jobs)) {
+      // On Jackdaw, a plain share group can have the same topics as a queue has on Apache Kafka.
+      support ??= await describeQueueSupport(cluster);
+      const hasQueueSettings =
+        !support.isJackdaw || jobs.overrides.has(dedupWindowKey) || topics.has(queueNames(name).scheduleTopic);
+      const deadLetterTopic = error === undefined ? group.get(deadLetterTopicKey) : queueNames(name).deadLetterTopic;
+      if (queueKindOf(name, { deadLetterTopic, hasQueueSettings }) !== 'queue') continue;
+    }
     const parts = topicsOfQueue(name).flatMap((part) => topics.get(part) ?? []);
     queues.set(name, {
       name,

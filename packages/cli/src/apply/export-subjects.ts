@@ -15,7 +15,7 @@ import {
 type Subjects = ReadonlyMap<string, readonly DescribedSchema[]>;
 
 export async function exportSubjects(registry: RegistryClient, leaveOut: LeaveOut): Promise<object[]> {
-  const all = await listAllSchemas(registry, { withDeleted: true });
+  const all = await listAllSchemas(registry);
   const model = new RegistryModel();
   model.add(all);
   const live = all.filter(({ deleted }) => deleted !== true).sort((a, b) => a.version - b.version);

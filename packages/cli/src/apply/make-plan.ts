@@ -49,8 +49,11 @@ export async function makePlan(cluster: Cluster, declared: Declarations, options
   if (!plan.isPruning) return plan;
   if (planning !== null) {
     const queueNames = new Set(queues?.map(({ name }) => name));
-    const ofQueues = [...queueNames, ...(queues === null ? [] : planning.queues.keys())].flatMap(topicsOfQueue);
     if (queues !== null) await pruneQueues(planning, (name) => queueNames.has(name));
+    const deletedQueues = plan.steps
+      .filter(({ kind, action }) => kind === 'queue' && action === 'delete')
+      .map(({ name }) => name);
+    const ofQueues = [...queueNames, ...deletedQueues].flatMap(topicsOfQueue);
     if (topics !== null) await pruneTopics(planning, topics, ofQueues);
   }
   subjectPlanner?.planDeletions();

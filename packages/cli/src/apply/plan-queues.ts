@@ -1,15 +1,15 @@
 /** Plans queues with the operations behind `jackdaw queue create`, `update` and `delete`, whose dry runs validate each step. */
 import { createPartitions, createQueue, deleteQueue, describeQueueSupport, isUnsafeQueueChange } from '@jackdaw/client';
-import { optionDifferenceOf, orderKey, partitionsKey, queueChangesOf, updateQueue } from '@jackdaw/client';
+import { findQueues, optionDifferenceOf, orderKey, partitionsKey, queueChangesOf, updateQueue } from '@jackdaw/client';
 import type { Cluster, QueueResource } from '@jackdaw/client';
-import { deadLetterTopicKey, queueNames } from '@jackdaw/protocol';
+import { deadLetterTopicKey, queueNames, queueRoleKey } from '@jackdaw/protocol';
 import type { ClusterQueue } from './cluster-queues.ts';
 import { isProtected } from './cluster-topics.ts';
 import { checkLayout, partitionsConsequence, type TopicPlanning } from './plan-topics.ts';
 import { additionsOf, type Change, type Plan, type Step } from './plan.ts';
 import type { DeclaredQueue } from './queue-format.ts';
 import { chosenOptionsOf, queueValuesOf } from './queue-values.ts';
-import { describeTransfer } from './topic-owners.ts';
+import { describeTransfer, queueNameIn } from './topic-owners.ts';
 
 export async function planQueues(planning: TopicPlanning, declared: readonly DeclaredQueue[]): Promise<void> {
   if (declared.length === 0) return;
@@ -67,7 +67,8 @@ async function planUpdate({ plan, cluster }: TopicPlanning, declared: DeclaredQu
   if (!isGrowing) return;
   const partitions = declared.options.partitions ?? 0;
   const { topic, scheduleTopic } = queueNames(name);
-  const countOf = (part: string) => Number(resources.find((one) => one.name === part)?.actual.get(partitionsKey) ?? Infinity);
+  const countOf = (part: string) =>
+    Number(resources.find((one) => one.type === 'topic' && one.name === part)?.actual.get(partitionsKey) ?? Infinity);
   // The job topic comes last, because a second run compares only its partitions.
   const growing = [scheduleTopic, topic].filter((part) => countOf(part) < partitions);
   const existing = growing.filter((part) => !missing.some((one) => one.name === part));
@@ -110,11 +111,9 @@ function describeSettings(resources: readonly QueueResource[]): Pick<Step, 'chan
   return { changes: [...changes.values()], consequences: [...consequences] };
 }
 
-export async function pruneQueues(
-  { plan, cluster, queues }: TopicPlanning,
-  isDeclared: (name: string) => boolean,
-): Promise<void> {
-  for (const { name, topics, error } of queues.values()) {
+export async function pruneQueues(planning: TopicPlanning, isDeclared: (name: string) => boolean): Promise<void> {
+  const { plan, cluster, queues } = planning;
+  for (const { name, topics, error } of [...queues.values(), ...(await findRemains(planning))]) {
     if (!plan.mayPrune(name) || isDeclared(name)) continue;
     const transfer = topics.map(describeTransfer).find((one) => one !== null);
     const reason = error === undefined ? (topics.some(isProtected) ? 'protected' : transfer) : `not readable: ${error.message}`;
@@ -132,4 +131,15 @@ export async function pruneQueues(
       deleteQueue(cluster, name),
     );
   }
+}
+
+/** Finds the queues whose deletion stopped halfway, after the job topic. Only Jackdaw marks their other topics. */
+async function findRemains({ plan, cluster, topics }: TopicPlanning): Promise<Pick<ClusterQueue, 'name' | 'topics' | 'error'>[]> {
+  const marked = [...topics.values()].filter(({ overrides }) => overrides.has(queueRoleKey));
+  const byQueue = Map.groupBy(marked, ({ name }) => queueNameIn(name));
+  const names = [...byQueue.keys()].filter((name) => plan.mayPrune(name) && !topics.has(name));
+  const verdicts = await findQueues(cluster.probing(), names);
+  return names
+    .filter((_name, i) => verdicts[i] === true)
+    .map((name) => ({ name, topics: byQueue.get(name) ?? [], error: undefined }));
 }

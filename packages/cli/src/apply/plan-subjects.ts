@@ -53,7 +53,7 @@ export class SubjectPlanner {
   }
 
   async planChanges(): Promise<void> {
-    this.#model.add(await listAllSchemas(this.#registry, { withDeleted: true }));
+    this.#model.add(await listAllSchemas(this.#registry));
     const subjects = [...this.#subjects.values()];
     await forEachConcurrently(subjects, (subject) => this.#read(subject));
     for (const subject of subjects) if (subject.versions.length === 0) this.#planLevel(subject);

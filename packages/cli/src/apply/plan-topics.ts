@@ -7,7 +7,7 @@ import {
   describeTopics,
   findUndeletable,
 } from '@jackdaw/client';
-import { listOffsets, previewRetentionChanges, UnsupportedError } from '@jackdaw/client';
+import { findMissingUnits, listOffsets, previewRetentionChanges, UnsupportedError } from '@jackdaw/client';
 import type { Cluster, ConfigChange, Outcome } from '@jackdaw/client';
 import { protectedKey, scheduledTopicOf, withChanges } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -118,6 +118,8 @@ async function planCreations({ plan, cluster }: TopicPlanning, unlisted: readonl
     plan.reject(at, `cannot tell whether topic ${name} exists`, error);
     return false;
   });
+  for (const { name, configs } of missing)
+    for (const warning of findMissingUnits(configs)) plan.warnings.push(`topic ${name}: ${warning}`);
   // Schedule and retry topics come last, so that the topics to which they deliver already exist.
   const isScheduling = ({ configs }: DeclaredTopic): number => Number(scheduledTopicOf(configs) !== null);
   await addBatches(plan, {
@@ -253,7 +255,7 @@ async function findUnused(cluster: Cluster, topics: readonly ClusterTopic[]): Pr
   return new Set(names).difference(used);
 }
 
-/** `ofQueues` are the topics that the planning of queues keeps or deletes. */
+/** `ofQueues` are the topics of the queues that are declared or pruned. */
 export async function pruneTopics(
   { plan, cluster, topics }: TopicPlanning,
   declared: readonly DeclaredTopic[],

@@ -80,10 +80,15 @@ export class RegistryModel {
   }
 }
 
-/** Lists every version that the user may read. A URL that names a context is limited to that context. */
-export function listAllSchemas(registry: RegistryClient, { withDeleted = false } = {}): Promise<DescribedSchema[]> {
-  const prefix = registry.url.includes('/contexts/') ? '' : encodeURIComponent(':*:');
-  return listSchemas(registry, `subjectPrefix=${prefix}&deleted=${withDeleted}`);
+/** Lists every version that the user may read, including deleted ones. A URL that names a context is limited to that context. */
+export async function listAllSchemas(registry: RegistryClient): Promise<DescribedSchema[]> {
+  const query = `subjectPrefix=${registry.url.includes('/contexts/') ? '' : encodeURIComponent(':*:')}`;
+  const all = await listSchemas(registry, `${query}&deleted=true`);
+  if (all.every(({ deleted }) => deleted !== undefined)) return all;
+  // Not every registry says which versions are deleted.
+  const idOf = ({ subject, version }: DescribedSchema): string => `${version} ${subject}`;
+  const live = new Set((await listSchemas(registry, query)).map(idOf));
+  return all.map((one) => ({ ...one, deleted: !live.has(idOf(one)) }));
 }
 
 /** Resolves to null if the registry responds with status 404. */

@@ -47,7 +47,7 @@ test('topics', async (t) => {
     await admin.run('topic create safe -c jackdaw.protected=true');
     const before = await admin.run('export');
     for (const [file, consequence] of [
-      [topic('a', 'configs: {retention.ms: 1h}'), /! +records will be permanently deleted: those older than 1 h/],
+      [topic('a', 'configs: {retention.ms: 1h}'), /! +records will be permanently deleted: those older than 60 min/],
       [topic('used', 'configs: {cleanup.policy: compact}'), /! .*all but the latest record of each key/],
       [topic('used', 'partitions: 2'), /! +if its records have keys/],
       [topic('table', 'partitions: 2'), /! +keys will move/],
@@ -155,6 +155,8 @@ test("--prune deletes only under its prefix, and never a protected topic or a fe
     'topic create k.dead -c errors.deadletterqueue.group.enable=true',
     'topic create green.retry -c jackdaw.retry.to=k.target -c jackdaw.retry.delays=1s',
     'queue create k.jobs',
+    'queue create k.half',
+    'topic delete k.half -y',
     'queue create k.vital',
     'topic config set dlq.k.vital jackdaw.protected=true',
     'acl allow anna describe --topic k.* --topic green.* --topic * --cluster',
@@ -175,13 +177,14 @@ test("--prune deletes only under its prefix, and never a protected topic or a fe
   assert.deepEqual(await stepsOf(nothing, '--prune k --yes'), [
     '- quota user k.app',
     '- queue k.jobs',
+    '- queue k.half',
     '- topic k.old',
     '- subject k.order',
     '- subject k.address',
     '- acl allow User:anna describe topic k.*',
   ]);
   assert.deepEqual(await stepsOf(nothing, '--prune k --exit-code'), []);
-  assert.doesNotMatch(await admin.run('topic list'), /k\.jobs|k\.old/);
+  assert.doesNotMatch(await admin.run('topic list'), /k\.jobs|k\.half|k\.old/);
 });
 
 test('queues and schemas', async (t) => {

@@ -10,7 +10,7 @@ import { exactValue, plainValue } from '../../src/input/config-values.ts';
 
 function parse(texts: readonly string[], isPruning = false) {
   const { declared, problems } = parseFiles(
-    texts.map((text, i) => ({ name: `${'abc'[i]}.yaml`, text })),
+    texts.map((text, i) => ({ name: `${'abcd'[i]}.yaml`, text })),
     isPruning,
   );
   return { declared, errors: problems.map(({ at, message, hint }) => `${at?.file}:${at?.line}: ${message} (${hint})`) };
@@ -20,6 +20,13 @@ const topicWith = (line: string): string => `topics:\n  - name: a\n    configs:\
 
 test('docs/apply.schema.json is up to date', () => {
   assert.equal(readFileSync(new URL('../../../../../docs/apply.schema.json', import.meta.url), 'utf8'), fileJsonSchema());
+});
+
+test('the files in the manual are valid', () => {
+  const page = readFileSync(new URL('../../../../../docs/operate/apply.md', import.meta.url), 'utf8');
+  const blocks = page.match(/(?<=```yaml\n)(topics|queues|acls|quotas|subjects):[^`]*/g) ?? [];
+  assert.equal(blocks.length, 4);
+  assert.deepEqual(parse(blocks.map((block) => block.replaceAll('file: ', 'schema: '))).errors, []);
 });
 
 test('scalars keep their text, and durations and sizes become numbers', () => {

@@ -146,7 +146,7 @@ export function canDeleteRecords(change: RetentionChange): boolean {
   return describeTightening(change).length > 0;
 }
 
-/** Describes the records that only the new rules delete, such as "those older than 1 h", whether or not the topic has any. */
+/** Describes the records that only the new rules delete, such as "those older than 7 d", whether or not the topic has any. */
 export function describeTightening(change: RetentionChange): string[] {
   return reasonsOf(tighteningOf(change));
 }
