@@ -100,13 +100,19 @@ function parseFile({ name, text }: InputFile, problems: Problem[]): Document[] {
     // Later errors tend to follow from the first.
     const [error] = [...errors, ...warnings];
     if (error !== undefined) {
-      const hint = source[error.pos[0]] === '*' ? 'put a * in quotes' : undefined;
+      const hint = syntaxHint(source, error.pos[0]);
       problems.push(problemOf(locate(error.pos[0]), new UsageError(`invalid YAML: ${error.message}`, hint)));
       return [];
     }
     if (contents === null || (isScalar(contents) && contents.value === '')) return [];
     return fileShape.read(contents, { source: { locate, problems }, key: 'the file', at: locate(range[0]) }) ?? [];
   });
+}
+
+function syntaxHint(source: string, offset: number): string | undefined {
+  if (source[offset] === '*') return 'put a * in quotes';
+  const line = source.slice(source.lastIndexOf('\n', offset) + 1).split('\n', 1)[0] ?? '';
+  return /[^\S\t ]/.test(line) ? 'the line has a non-breaking space; replace it with a plain one' : undefined;
 }
 
 /** ACLs may overlap, because two items cannot contradict each other. */

@@ -66,6 +66,7 @@ test('an error names the file, the line and the nearest valid key', () => {
     ['topics:\n  - name: a\n    partitions: 1e3', /^a.yaml:3: partitions: "1e3" is not a whole number/],
     ['topics:\n  - name: a\n    partitions: 1\n    partitions: 2', /^a.yaml:4: partitions is also set in line 3/],
     ['topics:\n  - name: &a a\n  - name: *a', /^a.yaml:3: name is a YAML alias/],
+    ['topics:\n  - name:\u00a0a\n    partitions: 1', /^a.yaml:2: .*non-breaking space/],
     ['topics: []\n---\nqueues: [', /^a.yaml:3: invalid YAML/],
     [topicWith('retension.ms: 1d'), /^a.yaml:4: .*did you mean retention\.ms\?/],
     [topicWith('retention.ms:'), /^a.yaml:4: retention\.ms has no value/],
