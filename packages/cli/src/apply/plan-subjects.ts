@@ -4,6 +4,7 @@
  * Each new version is registered in a model of the registry. If everything that a version depends on already exists, the real
  * registry decides whether it is new and compatible, because another vendor's rules may differ from the model's.
  */
+import { pushAll } from '@jackdaw/base';
 import { referredSubject } from '@jackdaw/schemas';
 import { CommandError, UsageError } from '../failure.ts';
 import { checkCompatibility } from '../schema/compatibility.ts';
@@ -106,7 +107,10 @@ export class SubjectPlanner {
       subject.level = typeof level === 'string' ? level : undefined;
     } catch (error) {
       this.#plan.reject(at, `subject ${name} cannot be compared`, error);
-      subject.versions.push(...versions.map(() => null));
+      pushAll(
+        subject.versions,
+        Array.from(versions, () => null),
+      );
     }
   }
 

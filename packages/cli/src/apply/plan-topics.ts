@@ -1,4 +1,5 @@
 /** Plans the creation, the changes and the pruning of topics. The brokers validate each step while it is planned. */
+import { pushAll } from '@jackdaw/base';
 import {
   alterTopicConfigs,
   createPartitions,
@@ -150,7 +151,7 @@ async function planConfigs({ plan, cluster }: TopicPlanning, pairs: readonly Pai
     .map((pair) => ({ ...pair, name: pair.actual.name, changes: configChangesOf(plan, pair) }))
     .filter((item) => item.changes.length > 0 && isChangeable(plan, item));
   const preview = await previewRetentionChanges(cluster, items);
-  plan.warnings.push(...preview.warnings);
+  pushAll(plan.warnings, preview.warnings);
   await addBatches(plan, {
     items,
     weightOf: ({ changes }) => changes.length,

@@ -1,4 +1,4 @@
-/** The steps of `jackdaw apply`. Each kind of resource has a planner that adds its steps, in batches that are one request each. */
+/** The steps of `jackdaw apply`. Each kind of resource has a planner, which adds its steps in batches that run together. */
 import { UsageError } from '../failure.ts';
 import { isOutage, problemOf, type Location, type Problem } from './problems.ts';
 

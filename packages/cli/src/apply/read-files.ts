@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { isScalar, Lexer, LineCounter, parseAllDocuments } from 'yaml';
-import { errorMessageOf } from '@jackdaw/base';
+import { errorMessageOf, pushAll } from '@jackdaw/base';
 import { quotaEntityText } from '@jackdaw/client';
 import { unifyCollisionChars } from '@jackdaw/metadata';
 import { UsageError } from '../failure.ts';
@@ -71,7 +71,7 @@ export function parseFiles(files: readonly InputFile[], isPruning: boolean): { d
     const problemCount = problems.length;
     const found = parseFile(file, problems).filter(({ keys }) => keys.size > 0);
     if (found.length === 0 && problems.length === problemCount) empty.push({ file: file.name, line: 1 });
-    documents.push(...found);
+    pushAll(documents, found);
   }
   if (isPruning || empty.length === files.length) {
     const error = new UsageError('the file is empty', 'add a section such as "topics:", or write "topics: []" to declare none');

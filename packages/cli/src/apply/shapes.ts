@@ -116,7 +116,7 @@ export function map<F extends Fields, Required extends keyof F & string = never>
     description,
     type: 'object',
     properties: Object.fromEntries(Array.from(shapes, ([key, field]) => [key, field.schema])),
-    ...(others !== undefined && { patternProperties: { [others.pattern.source]: others.shape.schema } }),
+    ...(others !== undefined && { patternProperties: { [except(others.pattern, [...shapes.keys()])]: others.shape.schema } }),
     ...(required.length > 0 && { required }),
     additionalProperties: false,
   };
@@ -142,6 +142,12 @@ export function map<F extends Fields, Required extends keyof F & string = never>
     const located: Located = { ...Object.fromEntries(values), at, keys };
     return located as MapOf<F, Required>;
   });
+}
+
+/** Returns a pattern that does not match the keys, because strict validators reject a key that has two definitions. */
+function except(pattern: RegExp, keys: readonly string[]): string {
+  const overlap = keys.filter((key) => pattern.test(key)).map((key) => key.replaceAll('.', '\\.'));
+  return `^(?!(?:${overlap.join('|')})$)${pattern.source.replace(/^\^/, '')}`;
 }
 
 /** Converts a value after it has been read. `convert` throws a UsageError to reject it. */

@@ -15,7 +15,7 @@ test('an export has only what was set, changes nothing, and recreates itself on 
     admin.run(`schema register ${subject} ${write(file, text)} ${options}`.trim());
   await admin.run(
     'topic create orders -p 3 -c retention.ms=7d -c max.compaction.lag.ms=9223372036854775807 -c min.cleanable.dirty.ratio=0.25',
-    'topic create 007 no 1e3 null -r 1 -c cleanup.policy=compact,delete -c max.message.bytes=2000000000 -c jackdaw.protected=true',
+    'topic create 007 no 1e3 null -r 1 -c cleanup.policy=compact,delete -c max.message.bytes=2GB -c jackdaw.protected=true',
     'topic create orders.retry -c jackdaw.retry.to=orders -c jackdaw.retry.delays=10s,1m',
     'queue create mail -p 2 --attempts 3 --backoff 1500 --rate-limit 100/1m --retention 2d --ordered',
     'queue create plain',
