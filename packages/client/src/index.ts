@@ -109,7 +109,6 @@ export { sleepUnlessAborted } from './sleep.ts';
 export { softwareVersion } from './software-version.ts';
 export { realTime } from './real-time.ts';
 export { systemClientPlatform } from './system-client-platform.ts';
-export { configQuantityOf, sizeInBytes } from './units.ts';
 export {
   applyOffsetReset,
   describeGroupActivity,
@@ -159,7 +158,7 @@ export {
   type UnreadRecords,
 } from './admin/unread-records.ts';
 export { PageReader, type PageReaderOptions } from './redrive/page-reader.ts';
-export { previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
+export { findMissingUnits, previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
 export {
   applyTrim,
   deliveryDelayKey,
@@ -230,6 +229,7 @@ export { findNearLimits, nearLimitWarning, type BrokerLimit } from './admin/limi
 export { describePrincipal, fetchGroupAclWarning, type PrincipalDescription } from './admin/principal.ts';
 export { describeSickBrokers, readmitBroker, sidelineBroker, type BrokerFault, type SickBroker } from './admin/sick-brokers.ts';
 export { BrokerFanOut, type OnUnreachable } from './admin/broker-fan-out.ts';
+export { previewRetentionChanges } from './admin/config-preview.ts';
 export { checkAcl, fetchAclObstacle } from './admin/acl-checks.ts';
 export {
   aclFilterToWire,
@@ -245,6 +245,7 @@ export {
 } from './admin/acls.ts';
 export {
   alterConfigs,
+  alterTopicConfigs,
   isDynamicConfig,
   describeConfigs,
   listConfigResources,
@@ -253,7 +254,9 @@ export {
   type ConfigResource,
   type ConfigResourceType,
   type ConfigSource,
+  type DescribeConfigsOptions,
   type DescribedConfigs,
+  type TopicConfigChanges,
 } from './admin/configs.ts';
 export {
   describeFeatures,
@@ -358,6 +361,7 @@ export {
   deleteRecords,
   deleteTopics,
   describeTopics,
+  findUndeletable,
   listTopics,
   listTopicsInPages,
   previewTopicConfigs,
@@ -397,6 +401,7 @@ export { unfinishedJobs, type JobProgress } from './moves/unfinished-jobs.ts';
 export { parseFormerTopics } from './redrive/former-topics.ts';
 export { parseRedriveEntry, redriveEntryOf, redriveKeysOf } from './redrive/redrive-log.ts';
 export { clampRanges, mergeRanges, rangeAt, subtractRanges, type OffsetRange } from './redrive/offset-ranges.ts';
+export { findQueues } from './queues/find-queues.ts';
 export { deleteQueue } from './queues/delete-queue.ts';
 export {
   defaultListedJobs,
@@ -407,16 +412,18 @@ export {
   type JobPageQuery,
   type TimedJob,
 } from './queues/job-admin.ts';
-export { jobStates, type JobAction, type JobPosition, type JobQuery, type QueueJob } from './queues/job-store.ts';
+export { jobStates, type JobAction, type JobPosition, type JobQuery, type JobState, type QueueJob } from './queues/job-store.ts';
 export { searchedFinishedJobs } from './queues/queued-jobs.ts';
-export { declareQueue } from './queues/declare-queue.ts';
-export { queueSettingsMaxAgeMs, updateQueue } from './queues/update-queue.ts';
+export { declareQueue, isUnsafe as isUnsafeQueueChange } from './queues/declare-queue.ts';
+export { changesOf as queueChangesOf, queueSettingsMaxAgeMs, updateQueue } from './queues/update-queue.ts';
+export { optionDifferenceOf } from './queues/option-conflicts.ts';
 export { setQueuePaused } from './queues/pause-queue.ts';
 export { needsJackdaw, QueueError, throwWithHint } from './queues/queue-error.ts';
 export {
   checkNewQueueName,
   orderKey,
   partitionsKey,
+  planQueue,
   rateIntervalKey,
   rateLimitKey,
   replicationFactorKey,
