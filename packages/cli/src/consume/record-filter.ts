@@ -93,12 +93,17 @@ export class RecordFilter {
 
   /** The record must be from the batch that was prepared last. */
   matches = (record: ConsumedRecord): boolean => {
-    if (this.#candidates?.has(record) === false) return false;
+    if (!this.matchesKeyAndTime(record)) return false;
     const { search, expression } = this.#filters;
     if (search === null && expression === null) return true;
     const shown = this.#decoder.shown(record);
     return (search?.matches(shown) ?? true) && (expression?.matches(shown, this.#decoder.isJson) ?? true);
   };
+
+  /** Like `matches`, but without `--contains` and `--match`. */
+  matchesKeyAndTime(record: ConsumedRecord): boolean {
+    return this.#candidates?.has(record) ?? true;
+  }
 
   matchesKey = (record: ConsumedRecord, keyJson: Uint8Array | null): boolean => {
     const verdict = this.#filters.selector?.matchesKey(record, keyJson) ?? true;

@@ -30,6 +30,9 @@ const hints: Readonly<Record<CopyError['code'], string | null>> = {
   TARGET_DELIVERS: 'copy to an ordinary topic',
   TOO_FEW_PARTITIONS: 'add partitions to the target, or copy to a new topic',
   TARGET_CONFIG: null,
+  KEYS_MISPLACED:
+    'for a copy that nothing else writes to, pass --config cleanup.policy=delete. Otherwise pipe `consume --latest` into ' +
+    '`produce --key-schema`, which partitions the keys anew, or move the topic and its schema ids with a mirror',
   TOPIC_REPLACED: null,
   TAKEN_OVER: null,
 };

@@ -1,4 +1,10 @@
-/** Registers schemas of one registry in another, together with the schemas that they reference. */
+/**
+ * Registers schemas of one registry in another, together with the schemas that they reference.
+ *
+ * Serializers may write with a subject's latest version, and would drop the fields that an older schema lacks. So a subject gets
+ * a new latest version only by following the source's history.
+ */
+import { errorMessageOf } from '@jackdaw/base';
 import { referredSubject } from '@jackdaw/schemas';
 import { CommandError } from '../failure.ts';
 import { shellQuote } from '../invocation.ts';
@@ -14,10 +20,13 @@ export interface DescribedSchema {
   readonly ruleSet?: { readonly encodingRules?: readonly unknown[] | null } | null;
 }
 
-interface Reference {
-  readonly name: string;
+interface SubjectVersion {
   readonly subject: string;
   readonly version: number;
+}
+
+interface Reference extends SubjectVersion {
+  readonly name: string;
 }
 
 export interface RegisteredSchema {
@@ -33,7 +42,7 @@ export class SchemaTransfer {
   readonly #source: RegistryClient;
   readonly #target: RegistryClient;
   /** The target's version of each referenced schema, by its path in the source. */
-  readonly #referencedVersions = new Map<string, number>();
+  readonly #referencedVersions = new Map<string, SubjectVersion>();
   readonly #copiedSubjects = new Set<string>();
 
   constructor(source: RegistryClient, target: RegistryClient) {
@@ -53,16 +62,34 @@ export class SchemaTransfer {
     if (existing.length === 0 && versions.length > 1) await this.#copyCompatibility(from, to);
     for (const [index, version] of versions.entries()) {
       const schema = await this.#source.request<DescribedSchema>(`${pathOf(from)}/versions/${version}?${inTopicContext}`);
-      if (index >= existing.length) await this.register(to, schema);
+      if (index >= existing.length) await this.#append(to, await this.#bodyOf(schema));
       else if ((await this.#lookUp(to, await this.#bodyOf(schema))) === null) return;
     }
   }
 
-  /** Changes nothing if the subject already has the schema. */
+  /**
+   * Returns the schema's id under the subject. If the subject has only other schemas, it gets this one as a soft-deleted version,
+   * which still decodes records.
+   */
   async register(subject: string, schema: DescribedSchema): Promise<RegisteredSchema> {
     const body = await this.#bodyOf(schema);
     const existing = await this.#lookUp(subject, body);
     if (existing !== null) return existing;
+    const hasOthers = (await versionsOf(this.#target, subject)).length > 0;
+    const registered = await this.#append(subject, body);
+    const path = `${pathOf(subject)}/versions/${registered.version}?${inTopicContext}`;
+    try {
+      if (hasOthers) await this.#target.request(path, { method: 'DELETE' });
+    } catch (error) {
+      const message = `an older schema has become the latest version of ${subject} in the target's registry`;
+      const hint = `soft-delete its version ${registered.version} there, and run the copy again`;
+      throw new CommandError('SCHEMA', `${message}: ${errorMessageOf(error)}`, { cause: error, hint });
+    }
+    return registered;
+  }
+
+  /** Changes nothing if the subject already has the schema. */
+  async #append(subject: string, body: object): Promise<RegisteredSchema> {
     try {
       await this.#target.request(`${pathOf(subject)}/versions?${inTopicContext}`, { method: 'POST', body });
     } catch (error) {
@@ -78,8 +105,8 @@ export class SchemaTransfer {
     return this.#target.request(`${pathOf(subject)}?${inTopicContext}`, { method: 'POST', body });
   }
 
-  #lookUp(subject: string, body: object): Promise<RegisteredSchema | null> {
-    return findIn(this.#target, `${pathOf(subject)}?deleted=true&${inTopicContext}`, { method: 'POST', body });
+  #lookUp(subject: string, body: object, includesDeleted = true): Promise<RegisteredSchema | null> {
+    return findIn(this.#target, `${pathOf(subject)}?deleted=${includesDeleted}&${inTopicContext}`, { method: 'POST', body });
   }
 
   /** Returns the request that registers the schema in the target, after registering the schemas that it references. */
@@ -89,15 +116,24 @@ export class SchemaTransfer {
     for (const reference of described.references ?? []) {
       const subject = referredSubject(described.subject ?? '', reference.subject);
       const path = `${pathOf(subject)}/versions/${reference.version}?deleted=true`;
-      let version = this.#referencedVersions.get(path);
-      if (version === undefined) {
+      let referenced = this.#referencedVersions.get(path);
+      if (referenced === undefined) {
         await this.copySubject(subject, reference.subject);
-        ({ version } = await this.register(reference.subject, await this.#source.request<DescribedSchema>(path)));
-        this.#referencedVersions.set(path, version);
+        referenced = await this.#registerReferenced(reference, await this.#source.request<DescribedSchema>(path));
+        this.#referencedVersions.set(path, referenced);
       }
-      references.push({ ...reference, version });
+      references.push({ ...reference, ...referenced });
     }
     return { schema, schemaType, references, metadata, ruleSet };
+  }
+
+  /** A referenced version cannot be soft-deleted, so one that its subject lacks gets a subject of its own. */
+  async #registerReferenced({ subject, version }: Reference, schema: DescribedSchema): Promise<SubjectVersion> {
+    const body = await this.#bodyOf(schema);
+    const existing = await this.#lookUp(subject, body, false);
+    if (existing !== null) return { subject, version: existing.version };
+    const ownSubject = `${subject}.v${version}`;
+    return { subject: ownSubject, version: (await this.#append(ownSubject, body)).version };
   }
 
   /** If the user may not set the level, the versions may still be compatible, and their registration fails if they are not. */

@@ -1,5 +1,5 @@
 /** Selects the records of `topic copy` with the filters of `consume`. */
-import type { CopyFilter } from '@jackdaw/client';
+import type { ConsumedRecord, CopyFilter } from '@jackdaw/client';
 import type { Context } from '../command.ts';
 import { parseSelection, type SelectionArguments } from '../consume/read-plan.ts';
 import { RecordFilter, type FilterArguments } from '../consume/record-filter.ts';
@@ -9,6 +9,9 @@ import { SchemaDecoder } from '../schema/schema-decoder.ts';
 interface SliceArguments extends FilterArguments, SelectionArguments {
   readonly 'any-schema': boolean;
 }
+
+/** The variables of an expression in which a tombstone differs from the records that it deletes. */
+const contentVariables = /\b(value|json|headers)\b/;
 
 export class SliceFilter implements CopyFilter {
   readonly id: string;
@@ -41,11 +44,14 @@ export class SliceFilter implements CopyFilter {
     return this.#filter?.isIncomplete === true || this.#decoder.isIncomplete;
   }
 
-  open: CopyFilter['open'] = async (startedMs) => {
+  open: CopyFilter['open'] = async (startedMs, isCompacted) => {
     const args = this.#args;
     const [since, until] = [args.since, args.until].map((text) => absoluteTime(text, startedMs));
     const { selection } = parseSelection({ key: args.key, since, until });
     const filter = await RecordFilter.compile(args, selection, this.#decoder, (text) => this.#context.out.warn(text));
+    const testsContent = args.contains !== undefined || contentVariables.test(args.match ?? '');
+    const matches = (record: ConsumedRecord): boolean =>
+      isCompacted && testsContent && record.value === null ? filter.matchesKeyAndTime(record) : filter.matches(record);
     this.#filter = filter;
     return {
       sinceTimestamp: selection.sinceMs,
@@ -53,7 +59,7 @@ export class SliceFilter implements CopyFilter {
         await filter.prepare(records, { isDecoding: false });
         // The copy never returns to a record, so it must not pass one because the registry is down.
         this.#decoder.expectRegistryReached();
-        return records.map(filter.matches);
+        return records.map(matches);
       },
     };
   };

@@ -185,3 +185,23 @@ test('a user learns all missing ACLs before anything changes, and needs no other
   assert.equal(copied.code, 0, copied.stderr);
   assert.deepEqual(await secured.values('team.sales'), ['a']);
 });
+
+test('a slice of a compacted topic keeps deleted keys deleted, and a filter on the key still applies to tombstones', async () => {
+  await cluster.createTopic('people', { partitions: 1, configs: { 'cleanup.policy': 'compact' } });
+  const pairs = [
+    ['c1', '{"country":"DE"}'],
+    ['c2', '{"country":"FR"}'],
+    ['c1', null],
+  ] as const;
+  await cluster.produce(
+    'people',
+    pairs.map(([key, value]) => ({ key, value })),
+  );
+  const slices = { matched: '--match json.country=="DE"', contained: '--contains DE', keyed: '--match key=="c2"' };
+  const found = [];
+  for (const [topic, filter] of Object.entries(slices)) {
+    await copy(`people ${topic} ${filter}`);
+    found.push((await cluster.messages(topic)).map(({ value }) => value && Buffer.from(value).toString()));
+  }
+  assert.deepEqual(found, [[pairs[0][1], null], [pairs[0][1], null], [pairs[1][1]]]);
+});

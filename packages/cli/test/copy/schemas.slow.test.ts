@@ -175,3 +175,49 @@ test("the login for the source's registry is not sent to the target's, whose fai
   assert.deepEqual(logins, [undefined]);
   assert.doesNotMatch((await run(source, 'topic list')).stdout, /public/);
 });
+
+const withEmail = (name: string): string =>
+  JSON.stringify({
+    type: 'record',
+    name,
+    fields: [
+      { name: 'n', type: 'int' },
+      { name: 'email', type: 'string', default: '' },
+    ],
+  });
+
+test('a schema that the source has soft-deleted decodes its records, and does not become the latest version', async () => {
+  const older = await register(source, 'retired-value', { schema: recordOf('R', 'int') });
+  const newer = await register(source, 'retired-value', { schema: withEmail('R') });
+  await source.createTopic('retired', { partitions: 1 });
+  await source.produce('retired', [{ value: framed(older.id, [2]) }, { value: framed(newer.id, [4, 0]) }]);
+  await request(source, '/subjects/retired-value/versions/1', {}, 'DELETE');
+  await copy('retired retired');
+  assert.equal(await decoded(target, 'retired'), await decoded(source, 'retired'));
+  assert.match((await request(target, '/subjects/retired-value/versions/latest')).schema, /email/);
+});
+
+test("a reference to an old version leaves the latest version of the target's subject alone", async () => {
+  await register(source, 'customers-value', { schema: recordOf('Customer', 'int') });
+  for (const of of [source, target]) await register(of, 'customers-value', { schema: withEmail('Customer') });
+  const references = [{ name: 'Customer', subject: 'customers-value', version: 1 }];
+  const { id } = await register(source, 'sales-value', { schema: recordOf('Sale', 'Customer'), references });
+  await source.createTopic('sales', { partitions: 1 });
+  await source.produce('sales', [{ value: framed(id, [2]) }]);
+  await copy('sales sales');
+  assert.equal(await decoded(target, 'sales'), await decoded(source, 'sales'));
+  assert.deepEqual(await request(target, '/subjects/customers-value/versions'), [1]);
+});
+
+test('keys with a new schema id are not copied into several partitions of a compacted topic', async () => {
+  const { id } = await register(source, 'accounts-key', { schema: recordOf('AccountKey', 'int') });
+  await source.createTopic('accounts', { partitions: 2, configs: { 'cleanup.policy': 'compact' } });
+  await source.produce('accounts', [{ key: framed(id, [2]), value: 'open' }]);
+  assert.match((await copy('accounts accounts', 1)).stderr, /KEYS_MISPLACED.*\n.*cleanup\.policy=delete/);
+  assert.doesNotMatch((await run(target, 'topic list')).stdout, /accounts/);
+  assert.match(
+    (await copy('accounts accounts --config cleanup.policy=delete')).stderr,
+    /warning: the keys' schema has another id/,
+  );
+  await run(source, 'topic copy accounts accounts-here');
+});

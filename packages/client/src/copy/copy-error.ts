@@ -8,6 +8,8 @@ export type CopyErrorCode =
   | 'TOO_FEW_PARTITIONS'
   /** One of the target's configs would reject, change or delete the records. */
   | 'TARGET_CONFIG'
+  /** A key's schema id differs in the target's registry, so the key would be in the wrong partition of a compacted topic. */
+  | 'KEYS_MISPLACED'
   | 'TOPIC_REPLACED'
   | 'TAKEN_OVER';
 

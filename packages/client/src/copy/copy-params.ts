@@ -30,8 +30,11 @@ export interface CopyParams {
 export interface CopyFilter {
   /** Identifies the filter. A run continues an earlier one only if both have the same id. */
   readonly id: string;
-  /** `startedMs` is the time of the copy's first run, so that a relative time selects the same records in every run. */
-  readonly open: (startedMs: number) => Promise<CopySelector>;
+  /**
+   * `startedMs` is the time of the copy's first run, so that a relative time selects the same records in every run. In a
+   * compacted topic, a filter on the values must select every tombstone, or the target would keep the keys that were deleted.
+   */
+  readonly open: (startedMs: number, isCompacted: boolean) => Promise<CopySelector>;
 }
 
 export interface CopySelector {

@@ -94,12 +94,15 @@ class CopyRun {
 
   async run(metadata: TopicMetadata, partitions: readonly number[]): Promise<Omit<CopyReport, 'name'>> {
     const { source, target, filter, findSchema, signal, events } = this.#params;
-    const { state, maxBatchBytes } = this.#plan;
+    const { state, maxBatchBytes, isCompacted, onKeyChanged } = this.#plan;
     const saved = state.kind === 'existing' ? await this.#readCheckpoints(state.metadata.topicId, partitions) : [];
     const startedMs = saved[0]?.startedMs ?? target.cluster.options.platform.clock.wallMs();
     if (saved.length > 0) events.onContinued(startedMs);
-    const selector = (await filter?.open(startedMs)) ?? null;
-    const reader = new SourceReader({ ...source, topicId: metadata.topicId }, { selector, findSchema, maxBatchBytes });
+    const selector = (await filter?.open(startedMs, isCompacted)) ?? null;
+    const reader = new SourceReader(
+      { ...source, topicId: metadata.topicId },
+      { selector, findSchema, maxBatchBytes, onKeyChanged },
+    );
     const producer = await newProducer(target.cluster);
     for (const checkpoint of saved)
       await this.#recover({ ...target, topicId: checkpoint.targetId }, checkpoint, reader, producer);

@@ -17,11 +17,14 @@ const parts = ['key', 'value'] as const;
 export class SchemaIdMapper {
   readonly #topic: string;
   readonly #findSchema: FindSchema;
+  readonly #onKeyChanged: () => void;
   readonly #mappings = new LruMap<string, Mapping>(maxMappings);
 
-  constructor(topic: string, findSchema: FindSchema) {
+  /** `onKeyChanged` is called before the bytes of a key are changed. */
+  constructor(topic: string, findSchema: FindSchema, onKeyChanged: () => void) {
     this.#topic = topic;
     this.#findSchema = findSchema;
+    this.#onKeyChanged = onKeyChanged;
   }
 
   /** Rewrites the selected records, and returns whether any of them has changed. */
@@ -42,6 +45,7 @@ export class SchemaIdMapper {
         if (mapping.targetId === frame.schema || mapping.schema?.matches(frame) !== true) continue;
         mapping.targetId ??= await mapping.schema.register();
         if (mapping.targetId === frame.schema) continue;
+        if (part === 'key' && frame.headerIndexes === null) this.#onKeyChanged();
         replaceSchema(record, frame, mapping.targetId);
         isModified = true;
       }

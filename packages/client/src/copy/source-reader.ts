@@ -32,6 +32,7 @@ export interface ReaderOptions {
   readonly selector: CopySelector | null;
   readonly findSchema: FindSchema | null;
   readonly maxBatchBytes: number;
+  readonly onKeyChanged: () => void;
 }
 
 /** The size of a fetch from each leader. A copy holds two rounds of fetches: one that it writes, and the next. */
@@ -44,11 +45,11 @@ export class SourceReader {
   readonly #mapper: SchemaIdMapper | null;
   readonly #packer: BatchPacker;
 
-  constructor(source: IdentifiedTopic, { selector, findSchema, maxBatchBytes }: ReaderOptions) {
+  constructor(source: IdentifiedTopic, { selector, findSchema, maxBatchBytes, onKeyChanged }: ReaderOptions) {
     this.#source = source;
     this.#codecs = expectDefined(source.cluster.options.codecs, "the source's client has codecs");
     this.#selector = selector;
-    this.#mapper = findSchema === null ? null : new SchemaIdMapper(source.topic, findSchema);
+    this.#mapper = findSchema === null ? null : new SchemaIdMapper(source.topic, findSchema, onKeyChanged);
     this.#packer = new BatchPacker(this.#codecs, maxBatchBytes);
   }
 

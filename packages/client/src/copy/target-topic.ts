@@ -21,6 +21,10 @@ export type TargetState =
 export interface TargetPlan {
   readonly state: TargetState;
   readonly maxBatchBytes: number;
+  /** Whether the source or the target is compacted. */
+  readonly isCompacted: boolean;
+  /** Throws if the target depends on each key's partition, which a producer derives from the key's bytes. */
+  readonly onKeyChanged: () => void;
   /** Throws if the target would reject the batch, or delete it at once. */
   readonly checkBatch: (partition: number, batch: PackedBatch) => void;
 }
@@ -58,7 +62,32 @@ export async function planTarget(params: CopyParams, source: TopicMetadata, part
     events.onWarning(`${source.name} has a delivery delay, so only the records that are already due are copied`);
   }
   const maxBatchBytes = limitOf(configs.get('max.message.bytes'));
-  return { state, maxBatchBytes, checkBatch: await batchCheckOf(params, sourceConfigs, configs) };
+  return {
+    state,
+    maxBatchBytes,
+    isCompacted: isCompacting(sourceConfigs) || isCompacting(configs),
+    onKeyChanged: keyCheckOf(params, configs, (metadata ?? source).partitions.length),
+    checkBatch: await batchCheckOf(params, sourceConfigs, configs),
+  };
+}
+
+function isCompacting(configs: Configs): boolean {
+  return configs.get('cleanup.policy')?.includes('compact') ?? false;
+}
+
+function keyCheckOf({ target, events }: CopyParams, configs: Configs, partitionCount: number): TargetPlan['onKeyChanged'] {
+  const cause = "the keys' schema has another id in the target's registry, so producers will send a key to another partition";
+  let hasWarned = false;
+  return () => {
+    if (partitionCount === 1 || hasWarned) return;
+    if (isCompacting(configs))
+      throw new CopyError(
+        'KEYS_MISPLACED',
+        `${cause} than its copy, and compaction of ${target.topic} would never remove that copy`,
+      );
+    hasWarned = true;
+    events.onWarning(`${cause} than its copied records`);
+  };
 }
 
 /** Returns the new topic's id. */
