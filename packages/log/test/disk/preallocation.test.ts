@@ -15,7 +15,7 @@ function newVolume(type: number) {
   const preallocation = new Preallocation({
     statfs: () => {
       const usedMiB = [...files.values()].reduce((sum, { allocatedMiB, dev }) => sum + (dev === 1 ? allocatedMiB : 0), 0);
-      return { type, bsize: 4_096, blocks: totalMiB * 256, bavail: (totalMiB - usedMiB - state.othersMiB) * 256 };
+      return { type, frsize: 4_096, blocks: totalMiB * 256, bavail: (totalMiB - usedMiB - state.othersMiB) * 256 };
     },
     stat: (path) => {
       state.nowMs++;
