@@ -25,7 +25,7 @@ import { buildPart, lockBuild, stamped, write, writeStamp } from './stamps.mjs';
 /** @typedef {import('./stamps.mjs').Built} Built */
 
 /** The bundle's entry module. The testing package is evaluated lazily, like the CLI's own commands. */
-const entry = `export { main } from './packages/cli/src/main.ts';
+const entry = `export { machineMemoryBytes, main } from './packages/cli/src/main.ts';
 export const testing = () => require('./packages/testing/src/installed.ts');
 export const systemFiles = () => require('./packages/log/src/system-files.ts');`;
 /** The entry points of the broker's worker threads, keyed by the name of their output file in packages/broker/dist. */

@@ -44,8 +44,8 @@ expect_declarations() {
 # A broker's heap must be able to take about half of the memory.
 expect_heap_to_fit_memory() {
   node -e '
-    require(process.argv[1]).fitHeapLimit();
     const memory = Math.min(require("node:os").totalmem(), process.constrainedMemory() || Infinity);
+    require(process.argv[1]).fitHeapLimit(memory);
     const heap = require("node:v8").getHeapStatistics().heap_size_limit;
     require("node:assert").ok(heap >= 0.4 * memory, `a heap of ${heap} with ${memory} bytes`);
     console.log(`ok    Node ${process.versions.node} has a heap of ${heap / 2 ** 20} MiB`);

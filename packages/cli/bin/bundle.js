@@ -8,6 +8,7 @@ const { Script } = require('node:vm');
 /**
  * @typedef {object} BundleExports
  * @property {typeof import('../dist/src/main.js').main} main
+ * @property {typeof import('../dist/src/main.js').machineMemoryBytes} machineMemoryBytes
  * @property {() => typeof import('../../testing/dist/src/installed.js')} testing
  * @property {() => typeof import('../../log/dist/src/system-files.js')} systemFiles For scripts/code-cache.mjs.
  */
@@ -26,7 +27,7 @@ const idLength = 72;
 
 /**
  * Loads the CLI, or exits if it is not built.
- * @returns {Promise<Pick<BundleExports, 'main'>>}
+ * @returns {Promise<Pick<BundleExports, 'main' | 'machineMemoryBytes'>>}
  */
 async function loadCli() {
   const cli = usesModules() ? await import('../dist/src/main.js') : loadFreshBundle();

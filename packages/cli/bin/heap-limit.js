@@ -4,30 +4,38 @@ const { getHeapStatistics, setFlagsFromString } = require('node:v8');
 
 const heapFlag = /--max[-_]old[-_]space[-_]size/;
 const mebibyte = 1024 * 1024;
+/** Holds the process id. glibc removes the allocator's variable if node has a file capability, so that one cannot be the sign. */
+const replacedVariable = '_JACKDAW_REPLACED_PID';
 
 /**
  * Replaces this process with one that has those settings, if that is needed and possible. The process id stays the same.
+ * @param {number} memoryBytes The machine's memory, or the lowest limit of the process's cgroups.
  */
-function fitHeapLimit() {
-  const hasHeapFlag = process.execArgv.some((flag) => heapFlag.test(flag));
-  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
-  const flags = hasHeapFlag ? [] : heapFlagsFor(memoryBytes);
+function fitHeapLimit(memoryBytes) {
+  const isReplaced = process.env[replacedVariable] === String(process.pid);
+  Reflect.deleteProperty(process.env, replacedVariable);
+  if (isReplaced || !canReplaceProcess()) return;
+  const flags = heapFlagsFor(memoryBytes);
   const variables = allocatorVariablesFor(memoryBytes);
-  if ((flags.length > 0 || variables !== null) && canReplaceProcess()) {
-    const args = [process.argv0, ...process.execArgv, ...flags, ...process.argv.slice(1)];
-    process.execve?.(process.execPath, args, { ...process.env, ...variables });
-  }
-  // The heap has its size by now. The flag would also override the limits of worker threads, and invalidate the code cache.
-  if (hasHeapFlag) setFlagsFromString('--max-old-space-size=0');
+  if (flags.length === 0 && variables === null) return;
+  const args = [process.argv0, ...process.execArgv, ...flags, ...process.argv.slice(1)];
+  process.execve?.(process.execPath, args, { ...process.env, ...variables, [replacedVariable]: String(process.pid) });
+}
+
+/** The heap has its size by now. The flag would also override the limits of worker threads, and invalidate the code cache. */
+function clearHeapFlag() {
+  if (process.execArgv.some((flag) => heapFlag.test(flag))) setFlagsFromString('--max-old-space-size=0');
 }
 
 /**
- * Node's default limit is half of a small machine's memory, but never more than 4 GiB.
+ * Node's default limit is half of a small machine's memory, but never more than 4 GiB. It overlooks a parent cgroup's limit.
  * @param {number} memoryBytes
  */
 function heapFlagsFor(memoryBytes) {
+  if ([...process.execArgv, process.env.NODE_OPTIONS ?? ''].some((flags) => heapFlag.test(flags))) return [];
   const heapBytes = memoryBytes / 2;
-  if (heapFlag.test(process.env.NODE_OPTIONS ?? '') || heapBytes < 1.25 * getHeapStatistics().heap_size_limit) return [];
+  const isOverlooked = memoryBytes < Math.min(totalmem(), process.constrainedMemory() || Infinity);
+  if (!isOverlooked && heapBytes < 1.25 * getHeapStatistics().heap_size_limit) return [];
   return [`--max-old-space-size=${Math.floor(heapBytes / mebibyte)}`];
 }
 
@@ -46,4 +54,4 @@ function canReplaceProcess() {
   return !process.argv.some((argument) => /\/(dev|proc\/\w+)\/fd\//.test(argument));
 }
 
-module.exports = { fitHeapLimit };
+module.exports = { clearHeapFlag, fitHeapLimit };

@@ -2,7 +2,8 @@
 // Launcher for the jackdaw command, whose sources are in ../src and are bundled into ../dist. This directory uses CommonJS
 // because Node's ES module loader takes 10 ms to start.
 expectVersion(26);
-if (process.argv[2] === 'server' && process.argv[3] === 'start') require('./heap-limit.js').fitHeapLimit();
+const heapLimit = process.argv[2] === 'server' && process.argv[3] === 'start' ? require('./heap-limit.js') : null;
+if (heapLimit !== null) heapLimit.clearHeapFlag();
 const { loadCli } = require('./bundle.js');
 
 // The fsyncs of one log directory may occupy a third of libuv's threads, and so may its reads (see DiskMonitor). The default pool
@@ -31,7 +32,8 @@ hint: https://nodejs.org has newer ones\n`);
 }
 
 async function run() {
-  const { main } = await loadCli();
+  const { main, machineMemoryBytes } = await loadCli();
+  if (heapLimit !== null) heapLimit.fitHeapLimit(await machineMemoryBytes());
   process.exitCode = await main(process.argv.slice(2));
 }
 

@@ -1,9 +1,11 @@
 /** Tests that a small broker gets an allocator that returns freed buffers, or says that it lacks one. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { environmentWithout } from '@jackdaw/harness';
+import { environmentWithout, makeDirectory } from '@jackdaw/harness';
 import { allocatorWarnings } from '../../src/heap/allocator-warning.ts';
 
 const mebibyte = 1 << 20;
@@ -15,7 +17,7 @@ function thresholdAfterLaunch(memoryBytes: number, env: Record<string, string> =
     Object.defineProperty(process, 'platform', { value: 'linux' });
     process.constrainedMemory = () => ${memoryBytes};
     process.execve = (file, args, env) => console.log(env.MALLOC_MMAP_THRESHOLD_);
-    require(process.argv[1]).fitHeapLimit();`;
+    require(process.argv[1]).fitHeapLimit(${memoryBytes});`;
   const options = { encoding: 'utf8', env: { ...environmentWithout(/^(MALLOC|NODE_)/), ...env } } as const;
   return execFileSync(process.execPath, ['-e', script, launcher], options).trim();
 }
@@ -24,6 +26,17 @@ test('the launcher sets the threshold once, and only for a small broker', () => 
   assert.equal(thresholdAfterLaunch(256 * mebibyte), '131072');
   assert.equal(thresholdAfterLaunch(256 * mebibyte, { MALLOC_MMAP_THRESHOLD_: '65536' }), '');
   assert.equal(thresholdAfterLaunch(1024 * mebibyte), '');
+});
+
+test('the launcher lowers the heap to a limit that Node overlooks, and replaces its process once if glibc drops the variable', () => {
+  const script = `
+    console.log(process.execArgv.filter((flag) => flag.startsWith('--max-old')).join());
+    delete process.env.MALLOC_MMAP_THRESHOLD_;
+    require(process.argv[2]).fitHeapLimit(${256 * mebibyte});`;
+  const file = join(makeDirectory('launcher'), 'launch.cjs');
+  writeFileSync(file, script);
+  const options = { encoding: 'utf8', env: environmentWithout(/^(MALLOC|NODE_)/), timeout: 30_000 } as const;
+  assert.equal(execFileSync(process.execPath, [file, launcher], options), '\n--max-old-space-size=128\n');
 });
 
 test('a small broker without the threshold warns, and names the variable', () => {
