@@ -4,6 +4,7 @@
  * For commands with a graceful shutdown, the first Ctrl-C aborts the context's signal. For other commands, or on a second
  * Ctrl-C, the process exits immediately.
  */
+import { maxTimerMs } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';
 import { loadCodecs } from './broker-package.ts';
 import type { GlobalArgs } from './global-args.ts';
@@ -76,7 +77,8 @@ interface OpenContext {
 
 function openContext({ args, hasGracefulShutdown, connect: connectSelected }: Selection): OpenContext {
   const settings = connectionSettings(args, process.env);
-  const timeoutMs = parseDuration(args.timeout, '--timeout');
+  // Requests carry this timeout as an int32, and sockets take no longer one either.
+  const timeoutMs = Math.min(parseDuration(args.timeout, '--timeout'), maxTimerMs);
   if (timeoutMs < 1) throw new UsageError(`--timeout: "${args.timeout}" must be a positive duration`, 'the default is 30s');
   const stop = new AbortController();
   const onSignal = (): void => {

@@ -6,12 +6,13 @@
  * on free loopback ports, and its client port needs a random password, because the records may be confidential.
  */
 import { randomBytes } from 'node:crypto';
-import { errorMessageOf, maxOf } from '@jackdaw/base';
+import { errorMessageOf, maxOf, type Timer } from '@jackdaw/base';
 import type { Broker, BrokerConfig, MissingRecords, OpenPoint, Platform, RestorePlan } from '@jackdaw/broker';
 import { Cluster, listGroups, listOffsets } from '@jackdaw/client';
 import { fromBroker } from '../broker-package.ts';
 import { CommandError } from '../failure.ts';
 import { explainStart } from '../server/explain-failure.ts';
+import { timers } from '../sleep.ts';
 
 export interface RehearsalOptions {
   /** An empty directory, which the caller removes. */
@@ -119,9 +120,10 @@ async function within<T>(problem: string, { timeoutMs, signal }: RehearsalOption
   const failure = (reason: string): CommandError =>
     new CommandError('REHEARSAL_FAILED', `${problem}: ${reason}`, { hint: "--verbose shows the broker's warnings" });
   const explained = work.catch((error: unknown) => Promise.reject(failure(errorMessageOf(error))));
-  let [timer, onAbort]: [NodeJS.Timeout | undefined, () => void] = [undefined, () => undefined];
+  let timer = null as Timer | null;
+  let onAbort = (): void => undefined;
   const limit = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(() => reject(failure(`${timeoutMs} ms have passed; raise --start-timeout`)), timeoutMs);
+    timer = timers.setTimer(timeoutMs, () => reject(failure(`${timeoutMs} ms have passed; raise --start-timeout`)));
     onAbort = () => reject(failure('interrupted'));
     if (signal.aborted) onAbort();
     signal.addEventListener('abort', onAbort);
@@ -129,7 +131,7 @@ async function within<T>(problem: string, { timeoutMs, signal }: RehearsalOption
   try {
     return await Promise.race([explained, limit]);
   } finally {
-    clearTimeout(timer);
+    timer?.cancel();
     signal.removeEventListener('abort', onAbort);
   }
 }

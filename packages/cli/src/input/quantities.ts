@@ -71,6 +71,15 @@ export function parseInteger(text: string, option: string, range: IntegerRange =
   return value;
 }
 
+/**
+ * Parses a value that Kafka's tools read as a Java long. A larger one than a number can hold is capped, because published
+ * configs use the largest long for "no limit".
+ */
+export function parseLong(text: string, option: string, range: Pick<IntegerRange, 'min'> = {}): number {
+  const isCapped = /^\+?\d+$/.test(text) && BigInt(text) > Number.MAX_SAFE_INTEGER && BigInt(text) < 2n ** 63n;
+  return isCapped ? Number.MAX_SAFE_INTEGER : parseInteger(text, option, range);
+}
+
 /** Compiles a regular expression that must match a whole name. */
 export function parsePattern(text: string, option: string): RegExp {
   try {

@@ -5,9 +5,9 @@
  * it changes. A failed refresh shows its error and the watch continues, so that the user can see a cluster go down and recover.
  * The draw callback ends the watch by returning null.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Context } from '../command.ts';
 import { describeFailure } from '../failure.ts';
+import { sleep } from '../sleep.ts';
 import type { Paint } from './style.ts';
 
 /** Switches to the alternate screen, hides the cursor and disables line wrapping. */
@@ -42,7 +42,7 @@ export async function watch(
         for (const line of lines) out.line(line);
       }
       last = text;
-      await sleep(intervalMs, undefined, { signal }).catch(() => undefined);
+      await sleep(intervalMs, signal).catch(() => undefined);
     }
   } finally {
     if (isInPlace) out.raw(leaveAlternateScreen);

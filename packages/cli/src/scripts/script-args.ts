@@ -4,6 +4,7 @@
  */
 import { pushAll } from '@jackdaw/base';
 import { UsageError } from '../failure.ts';
+import { parseLong } from '../input/quantities.ts';
 import { nearestOption } from '../input/suggest.ts';
 
 export type ScriptOption =
@@ -64,7 +65,7 @@ export class ScriptArgs {
   integer(name: string): number | undefined {
     const value = this.value(name);
     if (value === undefined) return undefined;
-    if (/^[+-]?\d+$/.test(value) && Number.isSafeInteger(Number(value))) return Number(value);
+    if (/^[+-]?\d+$/.test(value)) return parseLong(value, `--${name}`);
     throw new UsageError(`--${name}: "${value}" is not an integer`);
   }
 

@@ -9,6 +9,7 @@ import {
   formatDuration,
   parseDuration,
   parseInteger,
+  parseLong,
   parsePairs,
   parseTimestamp,
 } from '../../src/input/quantities.ts';
@@ -64,4 +65,11 @@ test('a value in a key=value pair may contain "=" or be empty', () => {
 test('sizes and durations are formatted with readable units', () => {
   assert.deepEqual([0, 1023, 1536, 1024 ** 3 * 12].map(formatBytes), ['0 B', '1023 B', '1.5 KiB', '12 GiB']);
   assert.deepEqual([5, 1500, 60_000, 93_784_000, 3_600_000].map(formatDuration), ['5ms', '1s', '1m', '1d2h', '1h']);
+});
+
+test("Java's largest long is accepted as the largest number, and anything beyond it is rejected", () => {
+  assert.equal(parseLong('9223372036854775807', 'max.block.ms'), Number.MAX_SAFE_INTEGER);
+  assert.equal(parseLong('-1', '--timeout-ms'), -1);
+  assert.throws(() => parseLong('9223372036854775808', 'max.block.ms'), UsageError);
+  assert.throws(() => parseLong('-1', 'max.block.ms', { min: 0 }), UsageError);
 });

@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import type { ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
+import { maxTimerMs } from '@jackdaw/base';
 import { openRequest, printableReason, reasonIn, routeNoteOf, secretsOf, type HttpProxy } from '@jackdaw/proxy';
 import { decodeText } from './text-file.ts';
 
@@ -66,7 +67,7 @@ export function requestText(request: JsonRequest): Promise<{ readonly status: nu
       proxy,
       // A shared agent could reuse a connection that was verified with other TLS options.
       agent: tls?.checkServerIdentity === undefined ? undefined : false,
-      signal: AbortSignal.timeout(timeoutMs),
+      signal: AbortSignal.timeout(Math.min(Math.ceil(timeoutMs), maxTimerMs)),
     });
     sent.on('response', (response) => {
       textOf(response).then((text) => resolve({ status: response.statusCode ?? 0, text }), fail);

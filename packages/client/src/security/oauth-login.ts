@@ -132,7 +132,7 @@ function timing(properties: TrackedSettings): Omit<TokenSource, 'url' | 'newRequ
   // One timeout covers both connecting and reading. As in Java, 0 means no limit.
   const timeoutMs = (msOf('connect.timeout', 5_000) || Infinity) + (msOf('read.timeout', 5_000) || Infinity);
   return {
-    timeoutMs: Math.min(Math.ceil(timeoutMs), maxInt32),
+    timeoutMs,
     retryBackoffMs: msOf('retry.backoff', 100),
     maxRetryMs: msOf('retry.backoff.max', 10_000),
     refreshFactor: properties.number('sasl.login.refresh.window.factor', 0.5, 1) ?? 0.8,

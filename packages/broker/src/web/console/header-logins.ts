@@ -41,8 +41,6 @@ const maxCachedLogins = 1_000;
  */
 const renewals = 'renewals';
 const tokenExpired = new ApiError(401, 'LOGIN_REQUIRED', 'the bearer token has expired; send a new one');
-/** The longest delay that a timer supports, about 25 days. */
-const maxTimerMs = 2 ** 31 - 1;
 
 export class HeaderLogins {
   readonly #options: HeaderLoginsOptions;
@@ -99,9 +97,7 @@ export class HeaderLogins {
     if (login === null) return null;
     const { principal, expiresMs } = login;
     const expired = new AbortController();
-    const timer = timers.setTimer(Math.min(maxTimerMs, Math.max(0, expiresMs - clock.monotonicMs())), () =>
-      expired.abort(tokenExpired),
-    );
+    const timer = timers.setTimer(Math.max(0, expiresMs - clock.monotonicMs()), () => expired.abort(tokenExpired));
     onClosed(exchange, () => timer.cancel());
     return { principal, address, expiresMs, sessionEnded: expired.signal };
   }

@@ -8,7 +8,7 @@ import { loadCodecs } from '../../broker-package.ts';
 import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { isTuningProperty } from '../../input/client-properties.ts';
-import { parseInteger } from '../../input/quantities.ts';
+import { parseLong } from '../../input/quantities.ts';
 import { connectionSettings, type ConnectionSettings } from '../../settings.ts';
 
 export class ClientConfig {
@@ -29,10 +29,10 @@ export class ClientConfig {
 
   integer(name: string, fallback: number, min = 0): number {
     const text = this.text(name);
-    return text === undefined ? fallback : parseInteger(text, name, { min });
+    return text === undefined ? fallback : parseLong(text, name, { min });
   }
 
-  /** A value too large for a timer usually means "no limit", so it is capped. */
+  /** Capped at the largest int, because some of these durations are sent to the broker. */
   durationMs(name: string, fallback: number): number {
     return Math.min(this.integer(name, fallback), int32Max);
   }

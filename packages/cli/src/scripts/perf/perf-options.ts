@@ -1,7 +1,7 @@
 /**
  * The options that kafka-producer-perf-test and kafka-consumer-perf-test share.
  */
-import { parseInteger } from '../../input/quantities.ts';
+import { parseLong } from '../../input/quantities.ts';
 import { connectionOptions } from '../connection-options.ts';
 import type { ScriptArgs, ScriptOptions } from '../script-args.ts';
 
@@ -20,5 +20,5 @@ export const mebibyte = 1024 * 1024;
 
 /** Without a fallback, the option is required. */
 export function positiveInteger(args: ScriptArgs, option: string, fallback?: number): number {
-  return fallback === undefined || args.has(option) ? parseInteger(args.required(option), `--${option}`, { min: 1 }) : fallback;
+  return fallback === undefined || args.has(option) ? parseLong(args.required(option), `--${option}`, { min: 1 }) : fallback;
 }
