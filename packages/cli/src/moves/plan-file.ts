@@ -6,7 +6,11 @@ import { UsageError } from '../failure.ts';
 
 export interface PlannedPartition extends TopicPartition {
   readonly replicas: readonly number[];
+  /** The log directory of each replica, or `any`. Absent if the plan names none. */
+  readonly logDirs?: readonly string[];
 }
+
+export const anyLogDir = 'any';
 
 const example = '{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[4,5,6]}]}';
 
@@ -43,14 +47,12 @@ function parseEntry(entry: unknown, at: number): PlannedPartition {
   if (!Array.isArray(replicas) || replicas.length === 0 || !replicas.every(isId))
     return fail('replicas must be a list of broker ids');
   if (new Set(replicas).size !== replicas.length) return fail('replicas contains a duplicate broker id');
-  if (Array.isArray(logDirs) && logDirs.some((directory) => directory !== 'any')) {
-    throw new UsageError(
-      `partitions[${at}] of the plan: this command cannot choose log directories with log_dirs`,
-      'omit log_dirs, or use "any". To move a replica between disks, run the Java tool kafka-reassign-partitions.sh from ' +
-        "Apache Kafka's distribution with this plan",
-    );
-  }
-  return { topic, partition, replicas };
+  if (logDirs === undefined || logDirs === null) return { topic, partition, replicas };
+  if (!Array.isArray(logDirs) || !logDirs.every((path) => typeof path === 'string'))
+    return fail('log_dirs must be a list of paths');
+  if (logDirs.every((path) => path === anyLogDir)) return { topic, partition, replicas };
+  if (logDirs.length !== replicas.length) return fail('log_dirs must have one entry for each replica');
+  return { topic, partition, replicas, logDirs };
 }
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -64,7 +66,7 @@ export function isId(value: unknown): value is number {
 /** Serializes a plan in the format that kafka-reassign-partitions reads. */
 export function planText(partitions: readonly PlannedPartition[]): string {
   const entries = partitions.map(({ topic, partition, replicas }) => {
-    return { topic, partition, replicas, log_dirs: replicas.map(() => 'any') };
+    return { topic, partition, replicas, log_dirs: replicas.map(() => anyLogDir) };
   });
   return JSON.stringify({ version: 1, partitions: entries });
 }

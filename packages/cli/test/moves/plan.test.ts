@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { TopicMetadata } from '@jackdaw/client';
 import { CommandError, UsageError } from '../../src/failure.ts';
 import { parsePlan, planText } from '../../src/moves/plan-file.ts';
+import { checkLogDirs } from '../../src/moves/planned-log-dirs.ts';
 import {
   checkMoves,
   moveTo,
@@ -139,7 +140,7 @@ test('kafka-reassign-partitions plans are parsed, and errors identify the invali
       /partitions\[1\] .* must be a non-negative integer/,
     ],
     ['{"partitions":[{"topic":"a","partition":0,"replicas":[1,1]}]}', /contains a duplicate broker id/],
-    ['{"partitions":[{"topic":"a","partition":0,"replicas":[1],"log_dirs":["/data"]}]}', /log_dirs/],
+    ['{"partitions":[{"topic":"a","partition":0,"replicas":[1],"log_dirs":["/a","/b"]}]}', /one entry for each replica/],
     ['{"partitions":[{"topic":"a","partition":0,"replicas":[1]},{"topic":"a","partition":0,"replicas":[2]}]}', /a-0 twice/],
   ] as const) {
     assert.match(
@@ -147,4 +148,24 @@ test('kafka-reassign-partitions plans are parsed, and errors identify the invali
       expected,
     );
   }
+});
+
+test("a plan may name a replica's current log directory, as Kafka's rollback plan does, but not another", async () => {
+  const directoryOf = (path: string, ...topics: string[]) => ({
+    path,
+    error: undefined,
+    totalBytes: 0,
+    usableBytes: 0,
+    isCordoned: false,
+    partitions: topics.map((topic) => ({ topic, partition: 0, sizeBytes: 0, offsetLag: 0, isFuture: false })),
+  });
+  const brokers = [[directoryOf('/a', 'orders'), directoryOf('/b')], [directoryOf('/a')], [directoryOf('/a'), directoryOf('/b')]];
+  const check = (...logDirs: string[]): Promise<string[]> => {
+    const plan = JSON.stringify({ partitions: [{ topic: 'orders', partition: 0, replicas: [0, 1, 2], log_dirs: logDirs }] });
+    return checkLogDirs(parsePlan(plan), (id) => Promise.resolve(brokers[id] ?? []));
+  };
+  assert.deepEqual(await check('/a/', '/a', 'any'), []);
+  assert.deepEqual(await check('/a', '/a', '/b'), ['orders-0 on broker 2']);
+  await assert.rejects(check('/b', 'any', 'any'), /moves orders-0 on broker 0 from \/a to \/b/);
+  await assert.rejects(check('any', '/b', 'any'), /not a log directory/);
 });
