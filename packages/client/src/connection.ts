@@ -147,13 +147,13 @@ export class Connection {
 
   /**
    * A secure listener gives no reason for closing a connection. Without TLS it does so at the first request, and without SASL at
-   * the first one after ApiVersions.
+   * the first one after ApiVersions. A broker at `max.connections` closes a new connection at once, also without a reason.
    */
   #securityHint(): string {
     const { tls, sasl } = this.#options;
     if (this.#pending.size === 0) return '';
     if (this.#versions.size === 0)
-      return tls === undefined ? '; the listener may require TLS, which this client does not use' : '';
+      return `; the broker may be at its connection limit${tls === undefined ? ', or the listener may require TLS, which this client does not use' : ''}`;
     return sasl === undefined && !this.#hasServedRequest ? '; the listener may require SASL, which this client does not use' : '';
   }
 
