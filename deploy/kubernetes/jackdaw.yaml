@@ -219,7 +219,8 @@ spec:
     app.kubernetes.io/instance: "jackdaw"
   ports:
     - { name: kafka, port: 9092, targetPort: client }
-    - { name: controller, port: 9093, targetPort: controller }
+    # A service mesh would otherwise proxy this port as HTTP/2, and respond to pings on behalf of a dead broker.
+    - { name: controller, port: 9093, targetPort: controller, appProtocol: tcp }
     - { name: admin, port: 9644, targetPort: admin }
 
 ---
@@ -235,7 +236,7 @@ metadata:
 spec:
   serviceName: jackdaw-brokers
   replicas: 3
-  # The voters must start together. Updates still roll one pod at a time.
+  # The voters must start together. Updates still replace the ready pods one at a time.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate

@@ -61,7 +61,7 @@ python3 -m venv "$work/python" 2>/dev/null &&
   echo 'the schemas of Kubernetes were not checked: there is no Python with pip'
   exit 0
 }
-for version in 1.27.0 1.31.0 1.35.0 1.37.0; do
+for version in 1.27.0 1.31.0 1.36.0 1.37.0; do
   "$work/python/bin/kubernetes-validate" --strict --quiet --no-warn -k "$version" "$work"/*.yaml
   echo "the schemas of Kubernetes $version accept them"
 done

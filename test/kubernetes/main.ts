@@ -13,7 +13,7 @@ import { Release } from './release.ts';
 import { changeValues } from './scenarios/change-values.ts';
 import { keepProtocol, respectNetworkPolicies } from './scenarios/choose-defaults.ts';
 import { growQuorum, loseOnlyVoter } from './scenarios/grow-quorum.ts';
-import { keepLogins, restartWithBrokerDown } from './scenarios/guard-restarts.ts';
+import { keepLogins, restartWithBrokerDown, restartWithUnreadyPods } from './scenarios/guard-restarts.ts';
 import { drainNodes, loseNode, loseZone, powerOffNode } from './scenarios/node-failures.ts';
 import { resize } from './scenarios/resize.ts';
 import { restoreBackup } from './scenarios/restore-backup.ts';
@@ -35,6 +35,7 @@ const onOneNode = new Map<string, Scenario>([
   ['values', changeValues],
   ['logins', keepLogins],
   ['broker-down', restartWithBrokerDown],
+  ['unready', restartWithUnreadyPods],
   ['secure', secure],
   ['last-release', upgradeLastRelease],
   ['last-secured', upgradeSecuredRelease],

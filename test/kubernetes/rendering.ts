@@ -1,6 +1,9 @@
 /** Tests what `helm template` makes of values as people write them. It needs helm, so chart.sh runs it instead of `npm test`. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeDirectory } from '@jackdaw/harness';
@@ -422,8 +425,62 @@ test("the PrometheusRule has the plain alerts, restricted to the job of the rele
   }
 });
 
-async function render(values: string, release = 'demo'): Promise<Manifest[]> {
-  const output = await run('helm', ['template', release, chart, '-n', 'events', '-f', baseValuesFile, '-f', '-'], values);
+test('a restart is rejected if Kubernetes could stop a running broker together with another', async (context) => {
+  const pod = podsOf(await render('{}')).find(({ metadata }) => JSON.stringify(metadata).includes('before-upgrade'));
+  const script = pod?.spec.containers[0]?.args?.[0] ?? assert.fail('there is no check');
+  const part = script.slice(script.indexOf('reject_restart() {'), script.indexOf('[ -n "$leaving" ]'));
+  const ports = new Map<string, number>();
+  for (const [state, status] of Object.entries({ ready: 200, unready: 503 })) {
+    const server = createServer((_request, response) => response.writeHead(status).end());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    context.after(() => server.close());
+    ports.set(state, (server.address() as AddressInfo).port);
+  }
+  /** Returns the rejection, or the arguments with which the job asks whether a restart is safe. */
+  const check = async (...states: readonly ('ready' | 'unready' | 'down')[]): Promise<string> => {
+    const list = states.map((state, id) => `${id} host ${state === 'down' ? 'fenced' : 'active'} 0`).join('\n');
+    const setUp = `reject() { echo "$1" && exit; }
+      jackdaw() { echo "$*" >&3; }
+      exec 3>&1; installed_pods=old brokers='0 1 2' last=2 states='${list}'
+      ${states.map((state, id) => `port${id}=${ports.get(state) ?? 0}`).join(' ')}`;
+    const local = part.replace(/\$id=\S+:9644/, () => '$id=127.0.0.1:$(eval echo \\$port$id)');
+    return (await run('sh', ['-euc', `${setUp}\n${local}`])).trim();
+  };
+  const [onlyLast, any] = ['cluster restart-safe 2 --wait 5s', 'cluster restart-safe --wait 5s'];
+  assert.equal(await check('ready', 'ready', 'ready'), onlyLast);
+  assert.equal(await check('ready', 'ready', 'down'), onlyLast);
+  assert.equal(await check('ready', 'ready', 'unready'), onlyLast);
+  assert.equal(await check('ready', 'unready', 'ready'), any);
+  assert.equal(await check('down', 'ready', 'ready'), any);
+  assert.match(await check('ready', 'unready', 'down'), /all unready ones at once: 1 2\./);
+  assert.match(await check('unready', 'unready', 'ready'), /all unready ones at once: 0 1\./);
+});
+
+test('the chart rejects the versions of Kubernetes on which no upgrade replaces a broken pod', async () => {
+  for (const version of ['1.35.0', '1.35.3-gke.100'])
+    await assert.rejects(render('{}', 'demo', `--kube-version=${version}`), /kubeVersion/);
+  for (const version of ['1.27.0', '1.34.11-eks-1', '1.35.4-gke.100', '1.37.0'])
+    await render('{}', 'demo', `--kube-version=${version}`);
+});
+
+test('separate nodes raise a small CPU request only on GKE Autopilot', async () => {
+  const cpuOf = async (values: string, ...flags: readonly string[]): Promise<unknown> => {
+    const { template: pod } = find(await render(values, 'demo', ...flags), 'StatefulSet').spec as { template: Pod };
+    return (pod.spec.containers[0]?.resources as { requests: { cpu: unknown } } | undefined)?.requests.cpu;
+  };
+  const [separate, autopilot] = ['requireSeparateNodes: true', '--api-versions=auto.gke.io/v1'];
+  assert.equal(await cpuOf(separate, autopilot), '500m');
+  assert.equal(await cpuOf(`${separate}\nresources: { requests: { cpu: 2 } }`, autopilot), 2);
+  assert.equal(await cpuOf(separate), '250m');
+  assert.equal(await cpuOf('{}', autopilot), '250m');
+});
+
+async function render(values: string, release = 'demo', ...flags: readonly string[]): Promise<Manifest[]> {
+  const output = await run(
+    'helm',
+    ['template', release, chart, '-n', 'events', '-f', baseValuesFile, '-f', '-', ...flags],
+    values,
+  );
   return parseAllDocuments(output).flatMap((document) => (document.toJS() ?? []) as Manifest | []);
 }
 

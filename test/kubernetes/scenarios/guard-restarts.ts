@@ -1,7 +1,9 @@
 /** A rolling restart must not lock clients out, or stop a broker while another is down. Repairs must still be possible. */
 import assert from 'node:assert/strict';
-import { run, withoutLogins } from '../release.ts';
+import { poll, run, withoutLogins } from '../release.ts';
 import { topics, type Trial } from '../trial.ts';
+
+const settledTimeout = 'jackdaw.ready.settled.timeout.ms';
 
 export async function keepLogins(trial: Trial): Promise<void> {
   const { release } = trial;
@@ -64,5 +66,32 @@ export async function restartWithBrokerDown(trial: Trial): Promise<void> {
     await release.kubectl('delete', 'pod', `${release.name}-0`, `${release.name}-1`);
     await upgrade;
     await release.awaitRollout();
+  });
+}
+
+/** From 1.37, Kubernetes replaces all unready pods at once. A broker that restarts while another is down is one of them. */
+export async function restartWithUnreadyPods(trial: Trial): Promise<void> {
+  const { release } = trial;
+  const config = { 'log.retention.hours': 72 };
+  await release.install({ topics, ...withoutLogins, image: { pullPolicy: 'Never' }, config: { [settledTimeout]: 90_000 } });
+  await trial.writeTo();
+  const awaitReady = (ordinals: string): Promise<unknown> =>
+    poll(`the ready pods ${ordinals}`, async () => (await release.readyPods()).join() === ordinals || undefined);
+
+  await trial.online('stop broker 2', () => release.stopBroker(2));
+  await trial.withDowntime('restart broker 1 while broker 2 is down', async () => {
+    await release.kubectl('delete', 'pod', `${release.name}-1`);
+    await poll(
+      'a running broker 1',
+      async () => /^ *1 (?!.* fenced )/m.test(await release.jackdaw('broker', 'list')) || undefined,
+    );
+    await awaitReady('0');
+  });
+  await trial.rejected('upgrade while two pods are unready', /all unready ones at once: 1 2\./, () =>
+    release.startUpgrade({ config }),
+  );
+  await trial.online('replace the broken pod once the others are ready', async () => {
+    await awaitReady('0,1');
+    await release.upgrade({ config });
   });
 }

@@ -276,23 +276,40 @@ check_topic {{ include "jackdaw.topicArguments" . }}
 {{- end }}
 {{- end }}
 
-# Kubernetes replaces the last pod first, even while others are down, and continues when that pod is ready. So the last
-# broker may be down, which lets an upgrade repair a stuck restart. If another is down, any broker must be safe to stop.
+reject_restart() {
+  reject "this change restarts the brokers, $*" \
+    {{- if .isRollback }}
+    'To accept the interruption, add --no-hooks, which skips all checks.'
+    {{- else }}
+    "To accept the interruption, add --set allowUnsafeRestart=$installed_pods"
+    {{- end }}
+}
+unready_brokers() {
+  node --input-type=module - "$@" <<'PROGRAM'
+{{ .Files.Get "files/unready-brokers.mjs" | trim }}
+PROGRAM
+}
+# Up to 1.36, Kubernetes replaces the last pod first, even while others are down. From 1.37, it begins with all unready pods at
+# once. A feature gate selects either on both, so the restart must be safe in both ways. The last broker may always be down,
+# which lets an upgrade repair a stuck restart.
 if [ "$installed_pods" != {{ include "jackdaw.podChecksum" . }} ]
 {{- if and .Values.allowUnsafeRestart (not .isRollback) }} && [ "$installed_pods" != {{ include "jackdaw.shellQuote" .Values.allowUnsafeRestart }} ]{{ end }}; then
-  stopping=$last
-  for id in $(echo "$states" | sed -n 's/^ *\([0-9]*\) .* fenced .*/\1/p'); do
-    [ "$id" -ge "$last" ] || stopping=''
+  fenced=$(echo "$states" | sed -n 's/^ *\([0-9]*\) .* fenced .*/\1/p')
+  down='' running=''
+  for id in $brokers; do
+    [ "$id" -lt {{ $count }} ] || continue
+    if echo "$fenced" | grep -qx "$id"; then down="$down $id"
+    else running="$running $id={{ $name }}-$id.{{ include "jackdaw.domain" . }}:9644"; fi
   done
+  unready=$(unready_brokers $running)
+  set -- $(printf '%s\n' $down $unready | sort -n)
+  [ -z "$unready" ] || [ $# -lt 2 ] ||
+    reject_restart "and Kubernetes may stop all unready ones at once: $*. Wait until at most one pod is unready."
+  stopping=$last
+  [ $# = 0 ] || [ "$*" = "$last" ] || stopping=''
   # A last broker that rejects logins makes the command fail without a verdict, which must not block its repair.
   verdict=$(jackdaw cluster restart-safe $stopping --wait 5s) || { [ -z "$verdict" ] && [ -n "$stopping" ]; } ||
-    reject "this change restarts the brokers, which would interrupt clients now. $verdict." \
-      'Wait until `jackdaw cluster health` passes.' \
-      {{- if .isRollback }}
-      'To accept the interruption, add --no-hooks, which skips all checks.'
-      {{- else }}
-      "To accept the interruption, add --set allowUnsafeRestart=$installed_pods"
-      {{- end }}
+    reject_restart "which would interrupt clients now. $verdict." 'Wait until `jackdaw cluster health` passes.'
 fi
 
 [ -n "$leaving" ] || exit 0

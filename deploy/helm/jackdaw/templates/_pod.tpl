@@ -23,6 +23,19 @@ bound to another broker's node must still be scheduled.
 {{- set $affinity "podAntiAffinity" $apart | toYaml -}}
 {{- end -}}
 
+{{/* The value `resources`. GKE Autopilot rejects a pod that requires a node of its own unless it requests 500m of CPU. */}}
+{{- define "jackdaw.resources" -}}
+{{- $resources := deepCopy (.Values.resources | default dict) -}}
+{{- if and .Values.requireSeparateNodes (.Capabilities.APIVersions.Has "auto.gke.io/v1") -}}
+{{- $requests := $resources.requests | default dict -}}
+{{- $cpu := $requests.cpu | default "500m" | toString -}}
+{{- if lt (divf (trimSuffix "m" $cpu) (ternary 1000 1 (hasSuffix "m" $cpu))) 0.5 -}}
+{{- $_ := set $requests "cpu" "500m" -}}
+{{- end -}}
+{{- end -}}
+{{- with $resources }}{{ toYaml . }}{{ end -}}
+{{- end -}}
+
 {{- define "jackdaw.podLabels" -}}
 {{ include "jackdaw.strings" (list .Values.commonLabels .Values.podLabels (include "jackdaw.storeLabels" . | fromYaml) (include "jackdaw.selector" . | fromYaml)) }}
 {{- end -}}
@@ -133,9 +146,9 @@ spec:
         timeoutSeconds: 5
         failureThreshold: 6
       {{- end }}
-      {{- with .Values.resources }}
+      {{- with include "jackdaw.resources" . }}
       resources:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
       volumeMounts:
         - { name: data, mountPath: /var/lib/jackdaw }

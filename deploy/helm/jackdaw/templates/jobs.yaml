@@ -4,7 +4,7 @@
 ---
 {{ include "jackdaw.hook" (dict
   "root" . "name" "before-rollback" "hooks" "pre-rollback" "seconds" .Values.scaleDown.timeoutSeconds
-  "script" (include "jackdaw.check" (dict "isRollback" true "Values" .Values "Release" .Release "Chart" .Chart))) }}
+  "script" (include "jackdaw.check" (dict "isRollback" true "Values" .Values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities "Files" .Files))) }}
 {{- if not .Values.restoreMode }}
 ---
 {{ include "jackdaw.hook" (dict

@@ -28,7 +28,8 @@ spec:
     {{- include "jackdaw.selector" . | nindent 4 }}
   ports:
     - { name: kafka, port: 9092, targetPort: client }
-    - { name: controller, port: 9093, targetPort: controller }
+    # A service mesh would otherwise proxy this port as HTTP/2, and respond to pings on behalf of a dead broker.
+    - { name: controller, port: 9093, targetPort: controller, appProtocol: tcp }
     - { name: admin, port: 9644, targetPort: admin }
 {{- if include "jackdaw.consolePort" . }}
 ---

@@ -5,7 +5,7 @@ metadata:
 spec:
   serviceName: {{ include "jackdaw.headless" . }}
   replicas: {{ int64 .Values.replicaCount }}
-  # The voters must start together. Updates still roll one pod at a time.
+  # The voters must start together. Updates still replace the ready pods one at a time.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
