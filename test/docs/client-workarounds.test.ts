@@ -19,6 +19,13 @@ test('every client workaround has a row in the manual, which names a test', () =
   );
   const folder = 'packages/broker/test/core/workarounds/';
   const files = readdirSync(root + folder).map((name) => folder + name);
-  const tests = [...files, 'test/clients/kafkajs-failover.test.ts', 'test/telemetry/telemetry.slow.test.ts'].map(read).join('');
+  const tests = [
+    ...files,
+    'test/clients/kafkajs-failover.test.ts',
+    'test/clients/kafkajs-sends.slow.test.ts',
+    'test/telemetry/telemetry.slow.test.ts',
+  ]
+    .map(read)
+    .join('');
   for (const row of rows) assert.ok(tests.replaceAll('test("', "test('").includes(`test('${row.at(-1)}`), row.at(-1));
 });

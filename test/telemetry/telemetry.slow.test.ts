@@ -149,6 +149,7 @@ test('librdkafka 2.5.0 gets an empty subscription under every name', async () =>
     ['confluent-kafka-python', '2.5.0-rdkafka-2.5.0', 0],
     ['confluent-kafka-dotnet', '2.5.2', 0],
     ['rdkafka-ruby', '0.18.0-librdkafka-2.5.0', 0],
+    ['karafka', 'v2.4.8-rdkafka-ruby-v0.17.3-librdkafka-v2.5.0', 0],
     ['librdkafka', '2.5.3', 1],
     ['confluent-kafka-python', '2.5.0-rdkafka-2.6.1', 1],
     ['other', '2.5.0', 1],

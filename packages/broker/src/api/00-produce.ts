@@ -11,6 +11,7 @@ import { acksAll } from '../core/append/append-request.ts';
 import { hasError, type PartitionResult, type TopicResult } from '../core/append/append-result.ts';
 import { endpointsOf, leaderHint, topicNameOf } from '../core/replica/topic-lookup.ts';
 import { to } from '../core/security/access-guard.ts';
+import { isPlainKafkajsWrite } from '../core/workarounds/recognition.ts';
 import { naming } from './dispatch/access-rules.ts';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { closeConnection, defineHandler, noResponse, type HandlerResponse } from './dispatch/handler.ts';
@@ -33,7 +34,12 @@ export const produceHandler = defineHandler({
       if (request.acks === 0) return topics.some(hasError) ? closeConnection : noResponse;
       return toResponse(topics, broker.image(), connection.listenerName);
     };
-    const appended = broker.appender.append(request, version, { kind: 'client', connection, clientId, access });
+    const origin = { kind: 'client', connection, clientId, access } as const;
+    const appended = broker.appender.append(request, version, origin);
+    if (isPlainKafkajsWrite(connection, version, request)) {
+      const canForward = (topicName: string): boolean => !broker.appender.hasChecks(topicName, origin);
+      return broker.workarounds.kafkajsSends.complete({ connection, request, receivedMs, canForward }, appended).then(respond);
+    }
     return appended instanceof Promise ? appended.then(respond) : respond(appended);
   },
   errorResponse: (request, { errorCode, errorMessage }) =>

@@ -35,7 +35,6 @@ export const apiVersionsHandler = (served: () => readonly number[]): ApiHandler 
     api: apis.apiVersions,
     access: ({ allowAll }) => allowAll('clients send it before they authenticate'),
     handle: (broker, request, context) => {
-      context.connection.apiVersionsVersion = context.version;
       if (context.version >= firstVersionWithSoftware) {
         if (!isValid(request)) return { errorCode: ErrorCode.INVALID_REQUEST, apiKeys: [] };
         context.connection.clientSoftware = `${request.clientSoftwareName} ${request.clientSoftwareVersion}`.slice(0, 100);

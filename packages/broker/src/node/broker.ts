@@ -182,7 +182,7 @@ class RunningNode implements Broker {
   }
 
   async #close(): Promise<void> {
-    const { core, environment } = this.#parts;
+    const { core, services, ports, environment } = this.#parts;
     const { config, health, platform, log } = environment;
     health.onStopping(new Error('the broker was stopped before it became ready'));
     const startedMs = platform.clock.monotonicMs();
@@ -192,7 +192,7 @@ class RunningNode implements Broker {
     );
     try {
       // Drain before the controlled shutdown too, because it may leave the audit topic without a leader.
-      const { audit } = this.#parts.services.features;
+      const { audit } = services.features;
       await audit.drain();
       if (config.roles.broker && config.view.boolean('controlled.shutdown.enable')) await this.#transferLeaderships(startedMs);
       this.#stopStep = 'leaving the cluster';
@@ -200,6 +200,8 @@ class RunningNode implements Broker {
       // Transfer quorum leadership, so that the next controller does not have to wait for an election timeout.
       await core.quorum.handOver(config.view.number('controller.quorum.election.timeout.ms'));
       this.#reportRecordsAtRisk();
+      this.#stopStep = 'forwarding the last writes of kafkajs producers';
+      await services.workarounds.kafkajsSends.drain(() => ports.listeners.stopAccepting());
       await this.#tearDown(true);
     } finally {
       reminder.cancel();

@@ -6,6 +6,8 @@ export const workaroundNames = [
   'kafkajs-loading',
   'kafkajs-metadata',
   'kafkajs-seek',
+  'kafkajs-forward',
+  'kafkajs-resend',
   'kafka-go-batches',
   'sarama-metadata',
   'platformatic-sessions',

@@ -30,6 +30,7 @@ import type { Buffer } from 'node:buffer';
 import type { BrokerServices } from './broker-services.ts';
 import { clientIdLabel } from '../../runtime/metrics/group-label.ts';
 import type { Connection, ConnectionHandler, ResponseSlot } from '../../core/net/connection.ts';
+import { updateTraits } from '../../core/workarounds/recognition.ts';
 import { ControllerError } from '../../core/quorum/controller-driver.ts';
 import type { Admission } from './request-admission.ts';
 import { FairTaskQueue } from '../../runtime/time/task-queue.ts';
@@ -206,7 +207,10 @@ export class Dispatcher implements ConnectionHandler {
       return;
     }
     if (reader.hasLongName) expectShortNames(header.clientId, 'clientId');
-    if (!request.isAdmitted) connection.requestCount++;
+    if (!request.isAdmitted) {
+      connection.requestCount++;
+      updateTraits(connection, header);
+    }
     if (header.clientId !== null) connection.clientId = clientIdLabel(header.clientId);
     const context: RequestContext = {
       connection,

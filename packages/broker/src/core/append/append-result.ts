@@ -28,6 +28,15 @@ export class PartitionResult {
     this.index = index;
   }
 
+  /** Replaces an error with the response of the broker that has stored the batch instead. */
+  succeed(stored: Pick<PartitionResult, 'baseOffset' | 'logAppendTimeMs' | 'logStartOffset'>): void {
+    this.errorCode = ErrorCode.NONE;
+    this.errorMessage = null;
+    this.baseOffset = stored.baseOffset;
+    this.logAppendTimeMs = stored.logAppendTimeMs;
+    this.logStartOffset = stored.logStartOffset;
+  }
+
   fail(errorCode: ErrorCode, errorMessage: string | null = null): void {
     this.errorCode = errorCode;
     this.errorMessage = errorMessage;

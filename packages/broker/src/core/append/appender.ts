@@ -88,6 +88,13 @@ export class Appender {
     return completion === null ? results : completion.then(() => results);
   }
 
+  /** Whether a feature checks what clients or brokers write to the topic. */
+  hasChecks(topicName: string, client: AppendOrigin): boolean {
+    const { checks, topicConfigs } = this.#broker;
+    const config = topicConfigs.of(topicName);
+    return checks.of(topicName, config, client).length > 0 || checks.of(topicName, config, { kind: 'broker' }).length > 0;
+  }
+
   async #defer(
     request: AppendRequest,
     batches: readonly PartitionBatch[],

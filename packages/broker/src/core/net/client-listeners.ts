@@ -95,6 +95,10 @@ export class ClientListeners {
     for (const { listener } of this.#running) listener.resume();
   }
 
+  stopAccepting(): void {
+    for (const { listener } of this.#running) listener.stopAccepting();
+  }
+
   async close(): Promise<void> {
     await Promise.all(this.#running.map(({ listener }) => listener.close()));
   }

@@ -126,6 +126,9 @@ export class Connection {
   clientSoftware = 'unknown';
   /** The version of the client's ApiVersions request, or null if it has sent none on this connection. */
   apiVersionsVersion: number | null = null;
+  /** The correlation id of that ApiVersions request, or else of the first request. */
+  openingCorrelationId: number | null = null;
+  metadataRequestCount = 0;
   /** Whether the client has used this connection as a member of a consumer group. */
   isGroupMember = false;
   /** The client id of the last request, shortened if it is long. */
@@ -178,6 +181,7 @@ export class Connection {
   /** If set, the connection closes with this reason once all responses are sent. */
   #endReason: string | null = null;
   #isClosingGracefully = false;
+  #isHalfClosed = false;
 
   constructor(socket: ClientSocket, options: ConnectionOptions) {
     this.#socket = socket;
@@ -261,6 +265,13 @@ export class Connection {
   closeGracefully(reason: string): void {
     this.#isClosingGracefully = true;
     this.closeAfterResponses(reason);
+  }
+
+  /** Closes only the broker's side. The requests that the client sends until it notices still run, but get no response. */
+  halfClose(): void {
+    if (this.#isClosed || this.#isHalfClosed) return;
+    this.#isHalfClosed = true;
+    this.#socket.end(() => undefined);
   }
 
   get openRequests(): number {
@@ -482,7 +493,7 @@ export class Connection {
         this.#closeAfterWrites(slot.reason);
         return;
       }
-      if (slot.state === 'ready') this.#write(slot);
+      if (slot.state === 'ready' && !this.#isHalfClosed) this.#write(slot);
     }
   }
 

@@ -124,6 +124,13 @@ export class Listener {
     await this.#unbind('the broker is shutting down');
   }
 
+  /** Releases the port for good, but keeps serving the open connections until `close`. */
+  stopAccepting(): void {
+    this.#isClosed = true;
+    void this.#server?.close();
+    this.#server = null;
+  }
+
   async #bind(): Promise<void> {
     const { network, host, backlog, onRejected } = this.#options;
     const server = await network.listen({

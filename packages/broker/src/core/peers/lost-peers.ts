@@ -15,6 +15,7 @@ export class LostPeers {
   readonly #image: () => MetadataImage;
   /** Bounded by the number of brokers. */
   readonly #losses = new Map<NodeId, { readonly firstMs: number; readonly lastMs: number }>();
+  #lastFailureMs = -Infinity;
 
   constructor(clock: Clock, image: () => MetadataImage) {
     this.#clock = clock;
@@ -26,6 +27,13 @@ export class LostPeers {
     const known = this.#losses.get(brokerId);
     const isRepeated = known !== undefined && nowMs - known.lastMs < reconnectMs;
     this.#losses.set(brokerId, { firstMs: isRepeated ? known.firstMs : nowMs, lastMs: nowMs });
+    const broker = this.#image().brokers.get(brokerId);
+    if (!isRepeated && broker?.fenced === false && !broker.inControlledShutdown) this.#lastFailureMs = nowMs;
+  }
+
+  /** When the stream to a broker that was not known to be stopping last ended. */
+  get lastFailureMs(): number {
+    return this.#lastFailureMs;
   }
 
   isAboutToBeFenced(brokerId: NodeId): boolean {

@@ -6,6 +6,7 @@
  */
 import type { MetadataDelta } from '@jackdaw/metadata';
 import { KafkajsFailover, type KafkajsFailoverOptions } from './kafkajs-failover.ts';
+import { KafkajsSends, type KafkajsSendsOptions } from './kafkajs-sends.ts';
 import { MetadataDelay, type MetadataDelayOptions } from './metadata-delay.ts';
 import { PlatformaticFetches } from './platformatic-fetches.ts';
 import { RecentlyFencedBrokers, type RecentlyFencedOptions } from './recently-fenced-brokers.ts';
@@ -15,13 +16,15 @@ export class ClientWorkarounds {
   readonly switches: WorkaroundSwitches;
   readonly recentlyFenced: RecentlyFencedBrokers;
   readonly kafkajs: KafkajsFailover;
+  readonly kafkajsSends: KafkajsSends;
   readonly metadataDelay: MetadataDelay;
   readonly platformatic: PlatformaticFetches;
 
-  constructor(options: RecentlyFencedOptions & KafkajsFailoverOptions & MetadataDelayOptions) {
+  constructor(options: RecentlyFencedOptions & KafkajsFailoverOptions & KafkajsSendsOptions & MetadataDelayOptions) {
     this.switches = options.switches;
     this.recentlyFenced = new RecentlyFencedBrokers(options);
     this.kafkajs = new KafkajsFailover(options);
+    this.kafkajsSends = new KafkajsSends(options);
     this.metadataDelay = new MetadataDelay(options);
     this.platformatic = new PlatformaticFetches(options);
   }

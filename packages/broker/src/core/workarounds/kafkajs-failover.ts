@@ -24,8 +24,8 @@ export interface KafkajsFailoverOptions {
   readonly timers: Timers;
   readonly image: () => MetadataImage;
   readonly switches: WorkaroundSwitches;
-  /** Finds the consumers whose groups are in these partitions of `__consumer_offsets`. */
-  readonly findMovedConsumers: (partitions: Iterable<number>) => Promise<ConsumerFilter>;
+  /** Finds the consumers whose groups are in this partition of `__consumer_offsets`. */
+  readonly findMovedConsumers: (partition: number) => Promise<ConsumerFilter>;
 }
 
 interface FetchContext {
@@ -38,10 +38,10 @@ interface Failover {
   readonly number: number;
   readonly atMs: number;
   readonly partitions: ReadonlySet<number>;
-  /** Starts with the first fetch from kafkajs, so that other clusters do not pay for it. */
-  lookup: Promise<void> | null;
-  /** Null until the lookup has finished. */
-  isMoved: ConsumerFilter | null;
+  /** The lookup starts with the first fetch from kafkajs, so that other clusters do not pay for it. */
+  isLookupStarted: boolean;
+  /** One for each of the partitions whose lookup has finished. */
+  readonly filters: ConsumerFilter[];
 }
 
 /** Lets the other brokers apply the fencing first, because the client may ask any of them for its coordinator. */
@@ -55,6 +55,8 @@ const rejoinMs = 60_000;
  * dead, because the controller moves a broker's partitions in batches and fences it last.
  */
 const redirectMs = 15_000;
+/** A consumer can miss several failovers while it processes one batch. */
+const maxFailovers = 8;
 
 export class KafkajsFailover {
   readonly #options: KafkajsFailoverOptions;
@@ -65,7 +67,9 @@ export class KafkajsFailover {
   readonly #formerCoordinators = new Map<NodeId, Map<number, number>>();
   /** The partitions of the fenced coordinators, until their failover is announced. */
   #movedPartitions = new Set<number>();
-  #failover: Failover | null = null;
+  /** The latest failovers, oldest first. */
+  readonly #failovers: Failover[] = [];
+  #failoverCount = 0;
   /** For each connection, the number of the last failover that it has been considered for. */
   readonly #seenFailovers = new WeakMap<ClientTraits, number>();
   /** Wakes the kafkajs fetches that are waiting for records. */
@@ -109,19 +113,15 @@ export class KafkajsFailover {
   /** Whether a Fetch request must fail with NOT_LEADER_OR_FOLLOWER. True at most once per connection and failover. */
   shouldRejectFetch({ connection, version, clientId }: FetchContext, topics: Parameters<ConsumerFilter>[1]): boolean {
     if (!isKafkajs(connection, ApiKey.Fetch, version)) return false;
-    const failover = this.#failover;
-    const isRecent = failover !== null && this.#msSince(failover.atMs) < newConnectionsMs;
-    const seen = this.#seenFailovers.get(connection) ?? (failover?.number ?? 0) - (isRecent ? 1 : 0);
-    this.#seenFailovers.set(connection, seen);
-    if (failover === null || seen === failover.number) return false;
-    if (failover.isMoved === null) {
-      failover.lookup ??= this.#lookUpConsumers(failover);
-      return false;
-    }
-    this.#seenFailovers.set(connection, failover.number);
-    // Only the latest failover's consumers are known.
-    const hasMissedOne = seen < failover.number - 1;
-    return (hasMissedOne || failover.isMoved(clientId, topics)) && this.#options.switches.tryAct('kafkajs-rejoin');
+    const seen =
+      this.#seenFailovers.get(connection) ??
+      this.#failoverCount - this.#failovers.filter(({ atMs }) => this.#msSince(atMs) < newConnectionsMs).length;
+    const unseen = this.#failovers.filter(({ number }) => number > seen);
+    for (const failover of unseen) this.#lookUpConsumers(failover);
+    const isMoved = unseen.some(({ filters }) => filters.some((matches) => matches(clientId, topics)));
+    const isDecided = isMoved || unseen.every(({ filters, partitions }) => filters.length === partitions.size);
+    this.#seenFailovers.set(connection, isDecided ? this.#failoverCount : seen);
+    return isMoved && this.#options.switches.tryAct('kafkajs-rejoin');
   }
 
   /** Calls `wakeUp` if the fetch must be rejected while it is waiting for records. */
@@ -151,16 +151,24 @@ export class KafkajsFailover {
   }
 
   #announceFailover(): void {
-    const number = (this.#failover?.number ?? 0) + 1;
+    const number = ++this.#failoverCount;
     const atMs = this.#options.clock.monotonicMs();
-    this.#failover = { number, atMs, partitions: this.#movedPartitions, lookup: null, isMoved: null };
+    this.#failovers.push({ number, atMs, partitions: this.#movedPartitions, isLookupStarted: false, filters: [] });
+    if (this.#failovers.length > maxFailovers) this.#failovers.shift();
     this.#movedPartitions = new Set();
     this.#wakeUpFetches();
   }
 
-  async #lookUpConsumers(failover: Failover): Promise<void> {
-    failover.isMoved = await this.#options.findMovedConsumers(failover.partitions);
-    this.#wakeUpFetches();
+  /** Each partition is looked up by itself, so that a coordinator that is slow to load delays only its own consumers. */
+  #lookUpConsumers(failover: Failover): void {
+    if (failover.isLookupStarted) return;
+    failover.isLookupStarted = true;
+    for (const partition of failover.partitions) {
+      void this.#options.findMovedConsumers(partition).then((filter) => {
+        failover.filters.push(filter);
+        this.#wakeUpFetches();
+      });
+    }
   }
 
   #wakeUpFetches(): void {

@@ -3,7 +3,7 @@
  *
  * A fetch does not name its group, but it has a client id and topics. The new coordinators know both for each of their members.
  */
-import { Slices, type EventLoop, type NodeId, type Timers } from '@jackdaw/base';
+import { Slices, type Clock, type EventLoop, type Timers } from '@jackdaw/base';
 import type { GroupShard } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, internalTopics, type ListClassicConsumersResponse } from '@jackdaw/protocol';
@@ -17,6 +17,8 @@ type Groups = ListClassicConsumersResponse['groups'];
 export type ConsumerFilter = (clientId: string, topics: readonly { readonly topic: string }[]) => boolean;
 
 export interface AskingBroker {
+  readonly clock: Clock;
+  readonly timers: Timers;
   readonly image: () => MetadataImage;
   readonly peers: Pick<PeerClient, 'call'>;
 }
@@ -31,28 +33,29 @@ const timeoutMs = loadWaitMs + 500;
 const pollIntervalMs = 10;
 /** Bounds the client ids and topics in a response. */
 const maxNames = 20_000;
+/** How long a broker keeps asking. By then, a consumer that has not been led to its coordinator is about to restart itself. */
+const lookupTimeoutMs = 30_000;
+const retryBackoffMs = 250;
 
-const everyConsumer: ConsumerFilter = () => true;
-
-/** Asks the coordinators of these partitions of `__consumer_offsets`. If one of them fails, the filter matches every fetch. */
-export async function findMovedConsumers(broker: AskingBroker, partitions: Iterable<number>): Promise<ConsumerFilter> {
-  const image = broker.image();
-  const partitionsByLeader = new Map<NodeId, number[]>();
-  for (const partition of partitions) {
-    const leader = image.topicByName(internalTopics.consumerOffsets)?.partitions.get(partition)?.leader ?? -1;
-    partitionsByLeader.set(leader, [...(partitionsByLeader.get(leader) ?? []), partition]);
+/**
+ * Asks the coordinator of a partition of `__consumer_offsets`. If it cannot say, the filter matches nothing, because a needless
+ * rejoin could make a consumer of another group skip records.
+ */
+export async function findMovedConsumers(broker: AskingBroker, partition: number): Promise<ConsumerFilter> {
+  const { clock, timers, image, peers } = broker;
+  for (const deadlineMs = clock.monotonicMs() + lookupTimeoutMs; clock.monotonicMs() < deadlineMs;) {
+    const leader = image().topicByName(internalTopics.consumerOffsets)?.partitions.get(partition)?.leader ?? -1;
+    try {
+      const request = { partitions: [partition] };
+      const { errorCode, groups } = await peers.call(leader, peerApis.listClassicConsumers, { request, timeoutMs });
+      if (errorCode === ErrorCode.NONE) return filterOf(groups);
+      if (errorCode === ErrorCode.MESSAGE_TOO_LARGE) break;
+    } catch (error) {
+      if (!(error instanceof PeerError)) throw error;
+    }
+    await sleep(timers, retryBackoffMs);
   }
-  const calls = Array.from(partitionsByLeader, ([leader, led]) =>
-    broker.peers.call(leader, peerApis.listClassicConsumers, { request: { partitions: led }, timeoutMs }),
-  );
-  try {
-    const responses = await Promise.all(calls);
-    if (responses.some(({ errorCode }) => errorCode !== ErrorCode.NONE)) return everyConsumer;
-    return filterOf(responses.flatMap(({ groups }) => groups));
-  } catch (error) {
-    if (error instanceof PeerError) return everyConsumer;
-    throw error;
-  }
+  return () => false;
 }
 
 /** Handles another broker's request, which usually arrives while the partitions are still loading. */

@@ -22,9 +22,13 @@ export interface PlatformaticFetchesOptions {
 /** The session epochs that ask for a new fetch session, and for none (KIP-227). */
 const initialEpoch = 0;
 const finalEpoch = -1;
+/** Versions before 2.1 ignore a redirect, and fetch again at once. Later ones may need a second, if the leader is a new replica. */
+const maxRedirects = 4;
 
 export class PlatformaticFetches {
   readonly #options: PlatformaticFetchesOptions;
+  /** For each connection and partition, how often it has been redirected to the latest leader. */
+  readonly #redirects = new WeakMap<ClientTraits, Map<string, { readonly leaderEpoch: number; readonly count: number }>>();
 
   constructor(options: PlatformaticFetchesOptions) {
     this.#options = options;
@@ -38,14 +42,22 @@ export class PlatformaticFetches {
 
   /**
    * Replaces a former leader's error with an empty read that names the new leader as the preferred read replica (KIP-392). The
-   * fetch then succeeds, and the client divides its next one between the right brokers.
+   * fetch then succeeds, and the client divides its next one between the right brokers. A client that keeps coming back gets the
+   * error after all.
    */
   maybeRedirect(requested: FetchPartition, read: PartitionRead, connection: ClientTraits, version: number): PartitionRead {
     const hasMoved = read.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || read.errorCode === ErrorCode.FENCED_LEADER_EPOCH;
     if (!hasMoved || !isPlatformatic(connection, ApiKey.Fetch, version)) return read;
     const { nodeId, image, switches } = this.#options;
-    const leader = image().topicsById.get(requested.topicId)?.partitions.get(requested.partition)?.leader ?? -1;
-    if (leader < 0 || leader === nodeId || !switches.tryAct('platformatic-redirect')) return read;
+    const partition = image().topicsById.get(requested.topicId)?.partitions.get(requested.partition);
+    if (partition === undefined || partition.leader < 0 || partition.leader === nodeId) return read;
+    const { leader, leaderEpoch } = partition;
+    const redirects = this.#redirects.getOrInsertComputed(connection, () => new Map());
+    const key = `${requested.topicId}:${requested.partition}`;
+    const earlier = redirects.get(key);
+    const count = earlier?.leaderEpoch === leaderEpoch ? earlier.count : 0;
+    if (count >= maxRedirects || !switches.tryAct('platformatic-redirect')) return read;
+    redirects.set(key, { leaderEpoch, count: count + 1 });
     return { ...failed(ErrorCode.NONE), preferredReadReplica: leader };
   }
 }

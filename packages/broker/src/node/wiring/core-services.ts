@@ -135,8 +135,9 @@ function createWorkarounds(
   return new ClientWorkarounds({
     switches: new WorkaroundSwitches(() => config.view.list('jackdaw.disabled.client.workarounds')),
     image,
+    peers,
     lostPeers,
-    findMovedConsumers: (partitions) => findMovedConsumers({ image, peers }, partitions),
+    findMovedConsumers: (partition) => findMovedConsumers({ image, peers, clock: platform.clock, timers }, partition),
     nodeId: config.nodeId,
     clock: platform.clock,
     timers,

@@ -6,6 +6,7 @@ import { failed, type PartitionRead } from '../../../src/core/fetch/read-partiti
 import { withoutHiddenBatches } from '../../../src/core/workarounds/kafka-go-batches.ts';
 import { isKafkaGoFetch } from '../../../src/core/workarounds/recognition.ts';
 import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
+import { traitsOf } from './client-traits.ts';
 
 /** In a log, `R` has a record, `.` is empty, `C` is Jackdaw's control batch, and `M` is a transaction marker. */
 async function offsetsSent(log: string, batchesPerRead: number, disabled: string[] = []): Promise<number[]> {
@@ -67,6 +68,6 @@ test('kafka-go gets the next batch too if it fetches from the compacted end of a
 
 test('kafka-go is recognized by Fetch v10 after ApiVersions v0', () => {
   const isKafkaGo = (apiVersionsVersion: number | null, version: number): boolean =>
-    isKafkaGoFetch({ clientSoftware: 'unknown', apiVersionsVersion }, version);
+    isKafkaGoFetch(traitsOf({ apiVersionsVersion }), version);
   assert.deepEqual([isKafkaGo(0, 10), isKafkaGo(2, 10), isKafkaGo(null, 10), isKafkaGo(0, 11)], [true, false, false, false]);
 });

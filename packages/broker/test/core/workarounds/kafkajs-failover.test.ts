@@ -9,6 +9,7 @@ import type { BrokerServices } from '../../../src/api/dispatch/broker-services.t
 import type { RequestContext } from '../../../src/api/dispatch/handler.ts';
 import { KafkajsFailover } from '../../../src/core/workarounds/kafkajs-failover.ts';
 import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
+import { traitsOf } from './client-traits.ts';
 
 const states = {
   live: { fenced: false, inControlledShutdown: false, sideline: null },
@@ -16,7 +17,10 @@ const states = {
   fenced: { fenced: true, inControlledShutdown: false, sideline: null },
 };
 
-const newConnection = (apiVersionsVersion: number | null = null) => ({ clientSoftware: 'unknown', apiVersionsVersion });
+/** A partition whose coordinator never says who its consumers are. */
+const loadingPartition = 9;
+
+const newConnection = (apiVersionsVersion: number | null = null) => traitsOf({ apiVersionsVersion });
 
 function setUp(disabled: string[] = []) {
   const time = { nowMs: 0 };
@@ -29,11 +33,13 @@ function setUp(disabled: string[] = []) {
     callbacks.add(callback);
     return { cancel: () => void callbacks.delete(callback) };
   };
-  const lookups: number[][] = [];
-  const findMovedConsumers = (partitions: Iterable<number>) => {
-    lookups.push([...partitions]);
-    return Promise.resolve((clientId: string) => clientId === 'moved');
+  const lookups: number[] = [];
+  const findMovedConsumers = (partition: number) => {
+    lookups.push(partition);
+    if (partition === loadingPartition) return new Promise<never>(() => undefined);
+    return Promise.resolve((clientId: string) => clientId === (partition === 7 ? 'moved' : 'other'));
   };
+  const lost = { partitionIds: [7] };
   const kafkajs = new KafkajsFailover({ nodeId: 1, clock, timers: { setTimer }, image, switches, findMovedConsumers });
   const fireTimers = (): void => {
     const due = [...callbacks];
@@ -43,12 +49,9 @@ function setUp(disabled: string[] = []) {
   /** Puts broker 2 into a state. In the same change, it loses a partition of each of the topics. */
   const change = (state: keyof typeof states, ...topicNames: string[]): void => {
     brokers.set(2, states[state]);
-    const partitions = topicNames.map((topicName) => ({
-      topicName,
-      partitionId: 7,
-      before: { leader: 2 },
-      after: { leader: 3 },
-    }));
+    const partitions = topicNames.flatMap((topicName) =>
+      lost.partitionIds.map((partitionId) => ({ topicName, partitionId, before: { leader: 2 }, after: { leader: 3 } })),
+    );
     kafkajs.onMetadata({ partitions: () => partitions } as unknown as MetadataDelta);
     fireTimers();
   };
@@ -59,7 +62,7 @@ function setUp(disabled: string[] = []) {
     return check() || (await nextTurn().then(check));
   };
   assert.equal(kafkajs.shouldRejectFetch({ connection, version: 11, clientId: 'moved' }, []), false);
-  return { time, kafkajs, switches, change, connection, isRejected, lookups };
+  return { time, kafkajs, switches, change, connection, isRejected, lookups, lost };
 }
 
 test('after a coordinator is fenced, one fetch on each connection of its kafkajs consumers is rejected', async () => {
@@ -72,20 +75,31 @@ test('after a coordinator is fenced, one fetch on each connection of its kafkajs
   assert.equal(await isRejected({ connection: newConnection() }), false);
   assert.deepEqual([await isRejected(), await isRejected()], [true, false]);
   assert.equal(switches.counts.get('kafkajs-rejoin'), 2);
-  assert.deepEqual(lookups, [[7]]);
+  assert.deepEqual(lookups, [7]);
 });
 
-test('a connection that has not fetched between two failovers is rejected, whichever group it belongs to', async () => {
-  const { change, isRejected } = setUp();
-  change('fenced', '__consumer_offsets');
-  change('fenced', '__consumer_offsets');
-  assert.equal(await isRejected({ clientId: 'unaffected' }), true);
+test('a connection that has not fetched between two failovers is rejected only if one of them moved its consumer', async () => {
+  for (const clientId of ['moved', 'other', 'unaffected']) {
+    const { change, isRejected, lost } = setUp();
+    change('fenced', '__consumer_offsets');
+    lost.partitionIds = [8];
+    change('fenced', '__consumer_offsets');
+    assert.equal(await isRejected({ clientId }), clientId !== 'unaffected', clientId);
+  }
 });
 
-test('a fetch after ApiVersions, or of another version, is not taken for kafkajs', async () => {
+test('a coordinator that does not respond neither delays the consumers of another, nor makes all of them rejoin', async () => {
+  const { change, isRejected, lost } = setUp();
+  lost.partitionIds = [loadingPartition, 7];
+  change('fenced', '__consumer_offsets');
+  assert.equal(await isRejected({ connection: newConnection(), clientId: 'unaffected' }), false);
+  assert.deepEqual([await isRejected(), await isRejected()], [true, false]);
+});
+
+test("a fetch after another client's ApiVersions, or of another version, is not taken for kafkajs", async () => {
   const { change, isRejected } = setUp();
   change('fenced', '__consumer_offsets');
-  for (const version of [0, 2, 3]) assert.equal(await isRejected({ connection: newConnection(version) }), false);
+  for (const version of [0, 3]) assert.equal(await isRejected({ connection: newConnection(version) }), false);
   for (const version of [10, 12]) assert.equal(await isRejected({ version }), false);
 });
 

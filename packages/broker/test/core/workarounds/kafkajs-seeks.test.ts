@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isKafkajsSeek } from '../../../src/core/workarounds/kafkajs-seeks.ts';
 import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
+import { traitsOf } from './client-traits.ts';
 
 function isSeek(apiVersionsVersion: number | null, version: number, disabled: string[] = []): boolean {
-  return isKafkajsSeek(new WorkaroundSwitches(() => disabled), { clientSoftware: 'unknown', apiVersionsVersion }, version);
+  return isKafkajsSeek(new WorkaroundSwitches(() => disabled), traitsOf({ apiVersionsVersion }), version);
 }
 
 test('only a kafkajs commit counts as a seek', () => {

@@ -7,10 +7,11 @@ import { LostPeers } from '../../../src/core/peers/lost-peers.ts';
 import { MetadataDelay } from '../../../src/core/workarounds/metadata-delay.ts';
 import type { ClientTraits } from '../../../src/core/workarounds/recognition.ts';
 import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
+import { traitsOf } from './client-traits.ts';
 
-const kafkajs = { clientSoftware: 'unknown', apiVersionsVersion: null };
-const sarama = { clientSoftware: 'sarama v1.62.0', apiVersionsVersion: 3 };
-const java = { clientSoftware: 'apache-kafka-java 4.4.0', apiVersionsVersion: 3 };
+const kafkajs = traitsOf({ clientSoftware: 'unknown', apiVersionsVersion: null });
+const sarama = traitsOf({ clientSoftware: 'sarama v1.62.0', apiVersionsVersion: 3 });
+const java = traitsOf({ clientSoftware: 'apache-kafka-java 4.4.0', apiVersionsVersion: 3 });
 
 function setUp(disabled: string[] = []) {
   const time = { nowMs: 0 };

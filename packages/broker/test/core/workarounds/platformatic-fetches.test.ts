@@ -7,12 +7,15 @@ import type { FetchPartition } from '../../../src/core/fetch/fetch-partitions.ts
 import { failed } from '../../../src/core/fetch/read-partition.ts';
 import { PlatformaticFetches } from '../../../src/core/workarounds/platformatic-fetches.ts';
 import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
+import { traitsOf } from './client-traits.ts';
 
-const platformatic = { clientSoftware: 'unknown', apiVersionsVersion: null };
-const java = { clientSoftware: 'apache-kafka-java 4.4.0', apiVersionsVersion: 4 };
+const platformatic = traitsOf({ openingCorrelationId: 1 });
+const java = traitsOf({ clientSoftware: 'apache-kafka-java 4.4.0', apiVersionsVersion: 4 });
 
 function fetchesOf(leader: number, disabled: string[] = []): PlatformaticFetches {
-  const image = { topicsById: new Map([['id', { partitions: new Map([[0, { leader }]]) }]]) } as unknown as MetadataImage;
+  const image = {
+    topicsById: new Map([['id', { partitions: new Map([[0, { leader, leaderEpoch: 1 }]]) }]]),
+  } as unknown as MetadataImage;
   return new PlatformaticFetches({ nodeId: 1, image: () => image, switches: new WorkaroundSwitches(() => disabled) });
 }
 
@@ -34,4 +37,13 @@ test('a former leader redirects @platformatic/kafka instead of failing its fetch
   }
   const denied = failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   assert.equal(fetchesOf(2).maybeRedirect(requested, denied, platformatic, 17), denied);
+});
+
+test('a client that ignores the redirects gets the error, so that it refreshes its metadata', () => {
+  const fetches = fetchesOf(2);
+  const requested = { topicId: 'id', partition: 0 } as FetchPartition;
+  const read = failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  const isRedirected = Array.from({ length: 6 }, () => fetches.maybeRedirect(requested, read, platformatic, 17) !== read);
+  assert.deepEqual(isRedirected, [true, true, true, true, false, false]);
+  assert.notEqual(fetches.maybeRedirect(requested, read, { ...platformatic }, 17), read);
 });

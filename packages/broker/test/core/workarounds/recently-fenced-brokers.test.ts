@@ -5,6 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { workaroundNames, type MetadataDelta } from '@jackdaw/metadata';
 import { RecentlyFencedBrokers } from '../../../src/core/workarounds/recently-fenced-brokers.ts';
 import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
+import { traitsOf } from './client-traits.ts';
 
 const librdkafka = connectionOf('librdkafka 2.16.0');
 const states = {
@@ -17,8 +18,7 @@ const states = {
 
 function connectionOf(clientSoftware: string) {
   const connection = {
-    clientSoftware,
-    apiVersionsVersion: 3 as number | null,
+    ...traitsOf({ clientSoftware, apiVersionsVersion: 3 }),
     closes: 0,
     closeGracefully: (): void => {
       connection.closes++;
@@ -209,7 +209,7 @@ test('a librdkafka producer that hangs after a restart is disconnected, but not 
 
 test('@platformatic/kafka sees a stopped broker for a few heartbeats, and never a silent one', async () => {
   const named = connectionOf('platformatic-kafka 2.15.0');
-  const unnamed = { ...connectionOf('unknown'), apiVersionsVersion: null };
+  const unnamed = { ...connectionOf('unknown'), apiVersionsVersion: null, openingCorrelationId: 1 };
   const { time, brokers, change } = setUp();
   change('live', 'fenced');
   assert.deepEqual([brokers.listedFor(named, 12), brokers.listedFor(unnamed, 12), brokers.listedFor(unnamed, 6)], [[2], [2], []]);
