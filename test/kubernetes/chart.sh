@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Checks the Helm chart without a cluster: lints it with realistic values, runs rendering.ts, validates the output against several
-# Kubernetes versions' schemas, and verifies that deploy/kubernetes/jackdaw.yaml is up to date. Requires helm, and Python for the
-# schemas.
+# Checks the Helm chart without a cluster: lints it with realistic values, runs rendering.ts and jobs.ts, validates the output
+# against several Kubernetes versions' schemas, and verifies that deploy/kubernetes/jackdaw.yaml is up to date. Requires helm, and
+# Python for the schemas.
 #
 #   test/kubernetes/chart.sh            checks
 #   test/kubernetes/chart.sh --write    writes deploy/kubernetes/jackdaw.yaml
@@ -55,6 +55,7 @@ done
 echo "templates made from $(ls "$work"/*.yaml | wc -l) files of values"
 
 node dist/test/kubernetes/rendering.js
+node dist/test/kubernetes/jobs.js
 
 python3 -m venv "$work/python" 2>/dev/null &&
   "$work/python/bin/pip" install --quiet --disable-pip-version-check kubernetes-validate || {

@@ -428,7 +428,7 @@ test("the PrometheusRule has the plain alerts, restricted to the job of the rele
 test('a restart is rejected if Kubernetes could stop a running broker together with another', async (context) => {
   const pod = podsOf(await render('{}')).find(({ metadata }) => JSON.stringify(metadata).includes('before-upgrade'));
   const script = pod?.spec.containers[0]?.args?.[0] ?? assert.fail('there is no check');
-  const part = script.slice(script.indexOf('reject_restart() {'), script.indexOf('[ -n "$leaving" ]'));
+  const part = script.slice(script.indexOf('reject_restart() {'), script.indexOf('if [ -n "$leaving" ]'));
   const ports = new Map<string, number>();
   for (const [state, status] of Object.entries({ ready: 200, unready: 503 })) {
     const server = createServer((_request, response) => response.writeHead(status).end());

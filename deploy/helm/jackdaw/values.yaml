@@ -109,7 +109,7 @@ allowUnsafeRestart: ''
 # Installs pods that run no broker, so that you can restore a backup into their volumes. See docs/operate/kubernetes.md.
 restoreMode: false
 
-# Topics and users to create on each install and upgrade. Existing ones are never changed or deleted.
+# Each install and upgrade makes these topics and users match. See "Topics and users" in docs/operate/kubernetes.md.
 # A topic has three replicas, or one on each broker if there are fewer, unless you give it a replicationFactor.
 topics: []
 #  - name: orders

@@ -95,9 +95,33 @@ connect() {
 {{- range $key, $value := include "jackdaw.flatten" .config | fromJson }} --config {{ include "jackdaw.shellQuote" (printf "%s=%s" $key $value) }}{{ end }}
 {{- end -}}
 
+{{/* The value `topics` as the input of `jackdaw apply`. */}}
+{{- define "jackdaw.topicsFile" -}}
+{{- $topics := list -}}
+{{- range .Values.topics -}}
+{{- $topic := dict "name" (toString .name) "configs" (include "jackdaw.flatten" .config | fromJson) -}}
+{{- with .partitions }}{{ $_ := set $topic "partitions" (int64 .) }}{{ end -}}
+{{- with .replicationFactor }}{{ $_ := set $topic "replication-factor" (int64 .) }}{{ end -}}
+{{- $topics = append $topics $topic -}}
+{{- end -}}
+{{- dict "topics" $topics | toJson -}}
+{{- end -}}
+
+{{/* The rights that the value `users` grants, as a JSON list. Each is a list of arguments for `jackdaw acl remove`. */}}
+{{- define "jackdaw.rights" -}}
+{{- $rights := list -}}
+{{- range $user := .Values.users -}}
+{{- range .produce }}{{ $rights = append $rights (list $user.name "produce" "--topic" .) }}{{ end -}}
+{{- range .consume }}{{ $rights = concat $rights (list (list $user.name "consume" "--topic" .topic) (list $user.name "consume" "--group" .group)) }}{{ end -}}
+{{- end -}}
+{{- uniq $rights | toJson -}}
+{{- end -}}
+
 {{/*
 Rejects an installation, upgrade or rollback before it changes anything. Unlike validate.yaml, this also runs under Argo CD and
 before a rollback. It needs a running cluster only to remove brokers, so that an upgrade can repair a broken config.
+
+Its last step revokes the rights that the values no longer have, because only this job can see the installed release's.
 */}}
 {{- define "jackdaw.check" -}}
 {{- $name := include "jackdaw.fullname" . -}}
@@ -194,6 +218,11 @@ if [ ! -f /etc/jackdaw/start.sh ]; then
   exit 0
 fi
 {{- end }}
+revoked='[]'
+[ ! -f /etc/jackdaw/rights.json ] || revoked=$(node -p '
+  const kept = new Set(JSON.parse(process.argv[1]).map((right) => JSON.stringify(right)));
+  JSON.stringify(JSON.parse(fs.readFileSync(0)).filter((right) => !kept.has(JSON.stringify(right))))
+' {{ include "jackdaw.shellQuote" (include "jackdaw.rights" .) }} < /etc/jackdaw/rights.json)
 # The other commands do not work below the minimum level, so this comes first.
 check_level() {
   features=$(jackdaw -q cluster features -o json --timeout 10s) || return
@@ -212,6 +241,11 @@ if ! connect || ! check_level || ! describe; then
   {{- if and .Values.requireSeparateNodes (not .isRollback) }}
   [ "$installed_separate_nodes" = true ] ||
     reject 'the cluster does not respond, so brokers may share a node. Repair it before you set requireSeparateNodes.'
+  {{- end }}
+  {{- if .isRollback }}
+  [ "$revoked" = '[]' ] || echo "These rights stay until you remove them with jackdaw acl remove: $revoked"
+  {{- else }}
+  [ "$revoked" = '[]' ] || reject 'the cluster does not respond, so no right can be revoked. Repair it before you remove one from users.'
   {{- end }}
   echo 'The cluster is down, or does not accept the login, so its feature level, topics and restarts are not checked.'
   exit 0
@@ -274,6 +308,18 @@ check_topic() {
 {{- range . }}
 check_topic {{ include "jackdaw.topicArguments" . }}
 {{- end }}
+{{- if not $.isRollback }}
+existing=$(echo "$topics" | node -p '
+  const names = new Set(fs.readFileSync(0, "utf8").split("\n"));
+  JSON.stringify({ topics: JSON.parse(process.argv[1]).topics.filter(({ name }) => names.has(name)) })
+' {{ include "jackdaw.shellQuote" (include "jackdaw.topicsFile" $) }})
+plan=$(printf '%s' "$existing" | jackdaw apply -f - --dry-run -o json) ||
+  reject 'the existing topics cannot be changed to match the value topics. Correct that value.'
+risks=$(printf '%s' "$plan" | node -p '
+  JSON.parse(fs.readFileSync(0)).steps.flatMap(({ name, consequences }) => consequences.map((text) => `${name}: ${text}`)).join("; ")')
+[ -z "$risks" ] || reject "the value topics could lose records or their order ($risks)." \
+  'Correct that value. If you mean it, first make the change with `jackdaw topic config set` or `jackdaw topic alter`.'
+{{- end }}
 {{- end }}
 
 reject_restart() {
@@ -312,16 +358,25 @@ if [ "$installed_pods" != {{ include "jackdaw.podChecksum" . }} ]
     reject_restart "which would interrupt clients now. $verdict." 'Wait until `jackdaw cluster health` passes.'
 fi
 
-[ -n "$leaving" ] || exit 0
-{{- if .Values.scaleDown.drain }}
-jackdaw broker drain $leaving --watch
-{{- end }}
-moves=$(jackdaw -q broker drain $leaving --dry-run -o name) || reject "these brokers cannot be drained:$leaving."
-[ -z "$moves" ] || reject "these brokers still have replicas:$leaving. Set scaleDown.drain=true, or run:" \
-  "kubectl exec -n {{ .Release.Namespace }} {{ $name }}-0 -- jackdaw broker drain$leaving --watch"
+if [ -n "$leaving" ]; then
+  {{- if .Values.scaleDown.drain }}
+  jackdaw broker drain $leaving --watch
+  {{- end }}
+  moves=$(jackdaw -q broker drain $leaving --dry-run -o name) || reject "these brokers cannot be drained:$leaving."
+  [ -z "$moves" ] || reject "these brokers still have replicas:$leaving. Set scaleDown.drain=true, or run:" \
+    "kubectl exec -n {{ .Release.Namespace }} {{ $name }}-0 -- jackdaw broker drain$leaving --watch"
+fi
+
+[ "$revoked" = '[]' ] || node -e '
+  for (const right of JSON.parse(process.argv[1]))
+    child_process.execFileSync("jackdaw", ["acl", "remove", ...right, "--permission=allow", "--host=*", "--yes"], { stdio: "inherit" });
+' "$revoked"
 {{- end -}}
 
-{{/* Unregisters removed brokers, and creates topics and users. Brokers may be restarting, so every command is retried. */}}
+{{/*
+Unregisters removed brokers, makes the topics match the values, and creates users and their rights. Brokers may be restarting, so
+every command is retried.
+*/}}
 {{- define "jackdaw.setup" -}}
 {{- $count := int .Values.replicaCount -}}
 {{ include "jackdaw.connect" . }}
@@ -354,10 +409,6 @@ done
 retry create_user admin /run/secrets/jackdaw/logins/admin-password
 retry create_user broker /run/secrets/jackdaw/logins/broker-password
 {{- end }}
-{{- range .Values.topics }}
-retry jackdaw topic create {{ include "jackdaw.topicArguments" . }} --if-not-exists
-  {{- with .replicationFactor }} --replication-factor {{ int64 . }}{{ end }}
-{{- end }}
 {{- range $i, $user := .Values.users }}
 {{- $name := include "jackdaw.shellQuote" $user.name }}
 retry create_user {{ $name }} /run/secrets/jackdaw/users/{{ $i }}/password
@@ -367,6 +418,15 @@ retry jackdaw acl allow {{ $name }} produce --topic {{ include "jackdaw.shellQuo
 {{- range $user.consume }}
 retry jackdaw acl allow {{ $name }} consume --topic {{ include "jackdaw.shellQuote" .topic }} --group {{ include "jackdaw.shellQuote" .group }}
 {{- end }}
+{{- end }}
+{{- if .Values.topics }}
+# Without --yes, this changes nothing if a step could lose records. Its exit code is then 2, and a retry would not help.
+apply_topics() {
+  printf '%s' {{ include "jackdaw.shellQuote" (include "jackdaw.topicsFile" .) }} | jackdaw apply -f - && return
+  [ $? != 2 ] || exit 2
+  return 1
+}
+(retry apply_topics) {{- if .isRollback }} || echo 'The topics were not rolled back.'{{ end }}
 {{- end }}
 {{- end -}}
 

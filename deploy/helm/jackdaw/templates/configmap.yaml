@@ -113,6 +113,10 @@ data:
   broker.properties: |
     {{- include "jackdaw.profile" (dict "root" . "user" "broker") | nindent 4 }}
   {{- end }}
+  {{- if .Values.users }}
+  # The next upgrade or rollback revokes those that its values lack.
+  rights.json: {{ include "jackdaw.rights" . | quote }}
+  {{- end }}
   # The next upgrade or rollback is checked against these.
   installed.sh: |
     installed_replicas={{ int .Values.replicaCount }}

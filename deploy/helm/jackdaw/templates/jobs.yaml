@@ -1,15 +1,20 @@
+{{- $rollback := dict "isRollback" true "Values" .Values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities "Files" .Files -}}
 {{ include "jackdaw.hook" (dict
   "root" . "name" "before-upgrade" "hooks" "pre-install,pre-upgrade" "seconds" .Values.scaleDown.timeoutSeconds
   "script" (include "jackdaw.check" .)) }}
 ---
 {{ include "jackdaw.hook" (dict
   "root" . "name" "before-rollback" "hooks" "pre-rollback" "seconds" .Values.scaleDown.timeoutSeconds
-  "script" (include "jackdaw.check" (dict "isRollback" true "Values" .Values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities "Files" .Files))) }}
+  "script" (include "jackdaw.check" $rollback)) }}
 {{- if not .Values.restoreMode }}
 ---
 {{ include "jackdaw.hook" (dict
-  "root" . "name" "setup" "hooks" "post-install,post-upgrade,post-rollback" "seconds" 900 "users" .Values.users
+  "root" . "name" "setup" "hooks" "post-install,post-upgrade" "seconds" 900 "users" .Values.users
   "script" (include "jackdaw.setup" .)) }}
+---
+{{ include "jackdaw.hook" (dict
+  "root" . "name" "after-rollback" "hooks" "post-rollback" "seconds" 900 "users" .Values.users
+  "script" (include "jackdaw.setup" $rollback)) }}
 {{- end }}
 ---
 {{ include "jackdaw.hook" (dict "root" . "name" "test" "hooks" "test" "seconds" 240 "script" (include "jackdaw.test" .)) }}
