@@ -54,6 +54,7 @@ interface Peer {
 export class PeerClient {
   readonly #options: PeerClientOptions;
   readonly #peers = new Map<NodeId, Peer>();
+  #isClosed = false;
 
   constructor(options: PeerClientOptions) {
     this.#options = options;
@@ -86,6 +87,7 @@ export class PeerClient {
   }
 
   close(): void {
+    this.#isClosed = true;
     for (const brokerId of [...this.#peers.keys()]) this.#drop(brokerId, 'this broker is stopping');
   }
 
@@ -99,6 +101,8 @@ export class PeerClient {
   }
 
   #send(brokerId: NodeId, message: Message, timeoutMs: number): Promise<Uint8Array> {
+    // A caller that is still retrying must not open a new channel, which nothing would close.
+    if (this.#isClosed) return Promise.reject(new PeerError(ErrorCode.NETWORK_EXCEPTION, 'this broker is stopping'));
     const peer = this.#peerAt(brokerId);
     if (peer === null) return Promise.reject(new PeerError(ErrorCode.NETWORK_EXCEPTION, `no address for broker ${brokerId}`));
     if (peer.calls.size >= maxCalls) {

@@ -10,6 +10,7 @@ import type { MetadataImage } from '@jackdaw/metadata';
 import { ApiKey, ErrorCode, type FetchRequest } from '@jackdaw/protocol';
 import type { FetchPartition } from '../fetch/fetch-partitions.ts';
 import { failed, type PartitionRead } from '../fetch/read-partition.ts';
+import type { Connection } from '../net/connection.ts';
 import { isPlatformatic, type ClientTraits } from './recognition.ts';
 import type { WorkaroundSwitches } from './switches.ts';
 
@@ -22,13 +23,17 @@ export interface PlatformaticFetchesOptions {
 /** The session epochs that ask for a new fetch session, and for none (KIP-227). */
 const initialEpoch = 0;
 const finalEpoch = -1;
-/** Versions before 2.1 ignore a redirect, and fetch again at once. Later ones may need a second, if the leader is a new replica. */
-const maxRedirects = 4;
+/** Versions before 2.1 ignore a redirect and fetch again at once. One in this many of their fetches gets the error instead. */
+const fetchesPerError = 5;
+/** Redirects count as a series if they are this few requests apart, because several streams can share a connection. */
+const maxRequestsApart = 4;
+
+type FetchConnection = ClientTraits & Pick<Connection, 'requestCount'>;
 
 export class PlatformaticFetches {
   readonly #options: PlatformaticFetchesOptions;
-  /** For each connection and partition, how often it has been redirected to the latest leader. */
-  readonly #redirects = new WeakMap<ClientTraits, Map<string, { readonly leaderEpoch: number; readonly count: number }>>();
+  /** For each connection, its latest request for a moved partition, and how many such requests the series has had. */
+  readonly #series = new WeakMap<ClientTraits, { readonly requestCount: number; readonly length: number }>();
 
   constructor(options: PlatformaticFetchesOptions) {
     this.#options = options;
@@ -42,22 +47,27 @@ export class PlatformaticFetches {
 
   /**
    * Replaces a former leader's error with an empty read that names the new leader as the preferred read replica (KIP-392). The
-   * fetch then succeeds, and the client divides its next one between the right brokers. A client that keeps coming back gets the
-   * error after all.
+   * fetch then succeeds, and the client divides its next one between the right brokers.
+   *
+   * A client that keeps coming back gets a single error, which makes it back off and refresh its metadata. Its retry is redirected
+   * again, because more errors would end its stream.
    */
-  maybeRedirect(requested: FetchPartition, read: PartitionRead, connection: ClientTraits, version: number): PartitionRead {
+  maybeRedirect(requested: FetchPartition, read: PartitionRead, connection: FetchConnection, version: number): PartitionRead {
     const hasMoved = read.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || read.errorCode === ErrorCode.FENCED_LEADER_EPOCH;
     if (!hasMoved || !isPlatformatic(connection, ApiKey.Fetch, version)) return read;
     const { nodeId, image, switches } = this.#options;
-    const partition = image().topicsById.get(requested.topicId)?.partitions.get(requested.partition);
-    if (partition === undefined || partition.leader < 0 || partition.leader === nodeId) return read;
-    const { leader, leaderEpoch } = partition;
-    const redirects = this.#redirects.getOrInsertComputed(connection, () => new Map());
-    const key = `${requested.topicId}:${requested.partition}`;
-    const earlier = redirects.get(key);
-    const count = earlier?.leaderEpoch === leaderEpoch ? earlier.count : 0;
-    if (count >= maxRedirects || !switches.tryAct('platformatic-redirect')) return read;
-    redirects.set(key, { leaderEpoch, count: count + 1 });
-    return { ...failed(ErrorCode.NONE), preferredReadReplica: leader };
+    const leader = image().topicsById.get(requested.topicId)?.partitions.get(requested.partition)?.leader ?? -1;
+    if (leader < 0 || leader === nodeId || this.#countInSeries(connection) % fetchesPerError === 0) return read;
+    return switches.tryAct('platformatic-redirect') ? { ...failed(ErrorCode.NONE), preferredReadReplica: leader } : read;
+  }
+
+  /** Returns the position of the current request in its series. Every partition of a request gets the same. */
+  #countInSeries(connection: FetchConnection): number {
+    const { requestCount } = connection;
+    const last = this.#series.get(connection);
+    if (last?.requestCount === requestCount) return last.length;
+    const length = last !== undefined && requestCount - last.requestCount <= maxRequestsApart ? last.length + 1 : 1;
+    this.#series.set(connection, { requestCount, length });
+    return length;
   }
 }

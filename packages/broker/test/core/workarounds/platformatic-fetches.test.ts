@@ -9,12 +9,12 @@ import { PlatformaticFetches } from '../../../src/core/workarounds/platformatic-
 import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
 import { traitsOf } from './client-traits.ts';
 
-const platformatic = traitsOf({ openingCorrelationId: 1 });
-const java = traitsOf({ clientSoftware: 'apache-kafka-java 4.4.0', apiVersionsVersion: 4 });
+const platformatic = { ...traitsOf({ openingCorrelationId: 1 }), requestCount: 1 };
+const java = { ...traitsOf({ clientSoftware: 'apache-kafka-java 4.4.0', apiVersionsVersion: 4 }), requestCount: 1 };
 
 function fetchesOf(leader: number, disabled: string[] = []): PlatformaticFetches {
   const image = {
-    topicsById: new Map([['id', { partitions: new Map([[0, { leader, leaderEpoch: 1 }]]) }]]),
+    topicsById: new Map([['id', { partitions: new Map([[0, { leader }]]) }]]),
   } as unknown as MetadataImage;
   return new PlatformaticFetches({ nodeId: 1, image: () => image, switches: new WorkaroundSwitches(() => disabled) });
 }
@@ -39,11 +39,19 @@ test('a former leader redirects @platformatic/kafka instead of failing its fetch
   assert.equal(fetchesOf(2).maybeRedirect(requested, denied, platformatic, 17), denied);
 });
 
-test('a client that ignores the redirects gets the error, so that it refreshes its metadata', () => {
-  const fetches = fetchesOf(2);
-  const requested = { topicId: 'id', partition: 0 } as FetchPartition;
+test('a client that ignores the redirects gets an error now and then, but never two in a row', () => {
   const read = failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  const isRedirected = Array.from({ length: 6 }, () => fetches.maybeRedirect(requested, read, platformatic, 17) !== read);
-  assert.deepEqual(isRedirected, [true, true, true, true, false, false]);
-  assert.notEqual(fetches.maybeRedirect(requested, read, { ...platformatic }, 17), read);
+  /** Returns the numbers of the fetches that fail, when they are this many requests apart. */
+  const failedFetches = (step: number): number[] => {
+    const [fetches, connection] = [fetchesOf(2), { ...platformatic }];
+    const fails = (): boolean =>
+      fetches.maybeRedirect({ topicId: 'id', partition: 0 } as FetchPartition, read, connection, 17) === read;
+    return Array.from({ length: 11 }, (_, i) => i + 1).filter(() => {
+      connection.requestCount += step;
+      assert.equal(fails(), fails());
+      return fails();
+    });
+  };
+  assert.deepEqual(failedFetches(1), [5, 10]);
+  assert.deepEqual(failedFetches(100), []);
 });

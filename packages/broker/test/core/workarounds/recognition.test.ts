@@ -33,7 +33,13 @@ const recordings = readFileSync(file, 'utf8')
   .map((section) => {
     const [client = '', ...connections] = section.trim().split('\n');
     const [name = '', version = ''] = client.split(' ');
-    return { client, library: wrappers.test(name) ? 'librdkafka' : name, version, verdicts: connections.flatMap(replay) };
+    return {
+      client,
+      library: wrappers.test(name) ? 'librdkafka' : name,
+      version,
+      connections,
+      verdicts: connections.flatMap(replay),
+    };
   });
 
 test('no request is taken for that of another library', () => {
@@ -43,6 +49,14 @@ test('no request is taken for that of another library', () => {
     ),
   );
   assert.deepEqual(mistakes, []);
+});
+
+test('franz-go is not taken for @platformatic/kafka if it goes on to use the same versions on a later connection', () => {
+  const connections = recordings.filter(({ library }) => library === 'franz-go').flatMap(({ connections }) => connections);
+  assert.ok(connections.some((line) => !line.includes('ApiVersions')));
+  for (const line of connections) {
+    for (const { libraries } of replay(`${line}, 98 Metadata v12, 99 Fetch v17`)) assert.deepEqual(libraries, [], line);
+  }
 });
 
 /** The versions that docs/reference/client-workarounds.md lists, and the requests on which their workarounds depend. */
@@ -66,7 +80,7 @@ for (const { library, since, apis } of recognized) {
   });
 }
 
-test('every wrapper of librdkafka 1.4 or later is recognized on each of its connections', () => {
+test('every wrapper of librdkafka 1.6 or later is recognized on each of its connections', () => {
   const isOld = (client: string): boolean => /^confluent-kafka (0\.|1\.0\.)/.test(client);
   for (const { client, verdicts } of recordings.filter((one) => one.library === 'librdkafka' && !isOld(one.client))) {
     for (const { request, libraries } of verdicts) assert.deepEqual(libraries, ['librdkafka'], `${client} at ${request}`);
