@@ -152,8 +152,10 @@ export class Connection {
   #securityHint(): string {
     const { tls, sasl } = this.#options;
     if (this.#pending.size === 0) return '';
-    if (this.#versions.size === 0)
-      return `; the broker may be at its connection limit${tls === undefined ? ', or the listener may require TLS, which this client does not use' : ''}`;
+    if (this.#versions.size === 0) {
+      const orTls = tls === undefined ? ', or the listener may require TLS, which this client does not use' : '';
+      return `; the broker may be at its connection limit${orTls}`;
+    }
     return sasl === undefined && !this.#hasServedRequest ? '; the listener may require SASL, which this client does not use' : '';
   }
 

@@ -1,8 +1,8 @@
 /**
  * Records the requests by which the broker recognizes a client library (`recordings.ts`).
  *
- *   node dist/test/clients/matrix/record-main.js franz-go 1.19.5
- *   node dist/test/clients/matrix/record-main.js kcat 1.7.1 sh -c 'kcat -L -b $BOOTSTRAP'
+ *   npm run clients:record -- franz-go 1.19.5
+ *   npm run clients:record -- kcat 1.7.1 sh -c 'kcat -L -b $BOOTSTRAP'
  *
  * Without a command, it runs the matrix's driver. The version need not be in the matrix.
  */
@@ -16,7 +16,9 @@ import { tryClient } from './try-client.ts';
 const [name, version, file, ...args] = process.argv.slice(2);
 const client = clients.find((one) => one.name === name);
 if (version === undefined || (client === undefined && file === undefined)) {
-  console.error('usage: record-main.js CLIENT VERSION [COMMAND…]; a client that is not in the matrix needs the command');
+  console.error(
+    'usage: npm run clients:record -- CLIENT VERSION [COMMAND…]; a client that is not in the matrix needs the command',
+  );
   process.exit(2);
 }
 

@@ -28,7 +28,7 @@ test('the launcher sets the threshold once, and only for a small broker', () => 
   assert.equal(thresholdAfterLaunch(1024 * mebibyte), '');
 });
 
-test('the launcher lowers the heap to a limit that Node overlooks, and replaces its process once if glibc drops the variable', () => {
+test('the launcher fits the heap to a limit that Node overlooks, and relaunches only once if glibc drops the variable', () => {
   const script = `
     console.log(process.execArgv.filter((flag) => flag.startsWith('--max-old')).join());
     delete process.env.MALLOC_MMAP_THRESHOLD_;

@@ -1,8 +1,8 @@
 /**
  * Keeps a kafkajs `send` from succeeding without having written all of its records.
  *
- * A send has one request for each leader. If one fails, the retry skips the brokers that have responded, even if the failed records
- * now belong to one of them. So no request may fail unwritten while another of the same send succeeds:
+ * A send has one request for each leader. If one fails, the retry skips the brokers that have responded, even if the failed
+ * records now belong to one of them. So no request may fail unwritten while another of the same send succeeds:
  *
  * - A former leader forwards the write, until the producer's periodic metadata refresh. A rejection would not do, because a retry
  *   also chooses new partitions for the records without a key.

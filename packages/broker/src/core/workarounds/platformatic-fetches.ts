@@ -49,8 +49,8 @@ export class PlatformaticFetches {
    * Replaces a former leader's error with an empty read that names the new leader as the preferred read replica (KIP-392). The
    * fetch then succeeds, and the client divides its next one between the right brokers.
    *
-   * A client that keeps coming back gets a single error, which makes it back off and refresh its metadata. Its retry is redirected
-   * again, because more errors would end its stream.
+   * A client that keeps coming back gets a single error, which makes it back off and refresh its metadata. Its retry is
+   * redirected again, because more errors would end its stream.
    */
   maybeRedirect(requested: FetchPartition, read: PartitionRead, connection: FetchConnection, version: number): PartitionRead {
     const hasMoved = read.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || read.errorCode === ErrorCode.FENCED_LEADER_EPOCH;

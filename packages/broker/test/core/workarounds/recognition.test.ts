@@ -1,4 +1,4 @@
-/** Replays the requests that test/clients/matrix/record-main.ts has recorded from real clients, to see what they are taken for. */
+/** Replays the requests that `npm run clients:record` has recorded from real clients, to see what they are taken for. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -35,7 +35,7 @@ const recordings = readFileSync(file, 'utf8')
     const [name = '', version = ''] = client.split(' ');
     return {
       client,
-      library: wrappers.test(name) ? 'librdkafka' : name,
+      family: wrappers.test(name) ? 'librdkafka' : name,
       version,
       connections,
       verdicts: connections.flatMap(replay),
@@ -43,16 +43,16 @@ const recordings = readFileSync(file, 'utf8')
   });
 
 test('no request is taken for that of another library', () => {
-  const mistakes = recordings.flatMap(({ client, library, verdicts }) =>
+  const mistakes = recordings.flatMap(({ client, family, verdicts }) =>
     verdicts.flatMap(({ request, libraries }) =>
-      libraries.filter((taken) => taken !== library).map((taken) => `${client} is taken for ${taken} at ${request}`),
+      libraries.filter((taken) => taken !== family).map((taken) => `${client} is taken for ${taken} at ${request}`),
     ),
   );
   assert.deepEqual(mistakes, []);
 });
 
 test('franz-go is not taken for @platformatic/kafka if it goes on to use the same versions on a later connection', () => {
-  const connections = recordings.filter(({ library }) => library === 'franz-go').flatMap(({ connections }) => connections);
+  const connections = recordings.filter(({ family }) => family === 'franz-go').flatMap(({ connections }) => connections);
   assert.ok(connections.some((line) => !line.includes('ApiVersions')));
   for (const line of connections) {
     for (const { libraries } of replay(`${line}, 98 Metadata v12, 99 Fetch v17`)) assert.deepEqual(libraries, [], line);
@@ -70,7 +70,7 @@ const recognized = [
 
 for (const { library, since, apis } of recognized) {
   test(`${library} is recognized from version ${since} at ${apis.join(', ')}`, () => {
-    const chosen = recordings.filter((one) => one.library === library && isAtLeast(one.version, since));
+    const chosen = recordings.filter((one) => one.family === library && isAtLeast(one.version, since));
     assert.notEqual(chosen.length, 0);
     for (const { client, verdicts } of chosen) {
       const relevant = verdicts.filter(({ api }) => apis.includes(api));
@@ -82,7 +82,7 @@ for (const { library, since, apis } of recognized) {
 
 test('every wrapper of librdkafka 1.6 or later is recognized on each of its connections', () => {
   const isOld = (client: string): boolean => /^confluent-kafka (0\.|1\.0\.)/.test(client);
-  for (const { client, verdicts } of recordings.filter((one) => one.library === 'librdkafka' && !isOld(one.client))) {
+  for (const { client, verdicts } of recordings.filter((one) => one.family === 'librdkafka' && !isOld(one.client))) {
     for (const { request, libraries } of verdicts) assert.deepEqual(libraries, ['librdkafka'], `${client} at ${request}`);
   }
 });
