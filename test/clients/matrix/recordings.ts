@@ -1,8 +1,9 @@
 /**
  * Reads and writes the requests that were recorded from client libraries, against which the broker's recognition is tested.
  *
- * The file has a heading for each library and version, and an indented line for each kind of connection. A request is written as its
- * correlation id, API and version. ApiVersions adds the software, and Produce the first batch's producer id, epoch and sequence.
+ * The file has a heading for each library and version, and an indented line for each kind of connection. A request is written
+ * as its correlation id, API and version. ApiVersions adds the software, and Produce its first batch's producer id, epoch and
+ * sequence.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import {

@@ -1,8 +1,8 @@
 /**
  * Computes a file system's size and free space from `statfs`.
  *
- * Blocks are counted in units of `f_frsize`. `f_bsize` is the optimal transfer size, which is 256 times larger in Docker Desktop's
- * shared directories, for example.
+ * Blocks are counted in units of `f_frsize`. `f_bsize` is the optimal transfer size, which is 256 times larger in Docker
+ * Desktop's shared directories, for example.
  */
 import type { DiskSpace } from './fs.ts';
 
