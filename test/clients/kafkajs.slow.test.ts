@@ -54,7 +54,9 @@ after(async () => {
 test('topics are created, described, extended and deleted', async () => {
   const topic = 'admin-topics';
   // Ignore the result: on a busy machine kafkajs may retry, and then returns false because the topic exists.
-  await admin.createTopics({ topics: [{ topic, numPartitions: 2, replicationFactor: 3 }], waitForLeaders: true });
+  await admin.createTopics({ topics: [{ topic, numPartitions: 2, replicationFactor: 3 }], waitForLeaders: false });
+  // kafkajs asks any broker for the metadata, and fails if that broker has not learned of the topic yet.
+  await cluster.waitForIsr(topic, 3);
   assert.equal((await admin.fetchTopicMetadata({ topics: [topic] })).topics[0]?.partitions.length, 2);
   assert.equal(await admin.createTopics({ topics: [{ topic, numPartitions: 2, replicationFactor: 3 }] }), false);
   await cluster.waitFor('the topic is listed', async () => (await admin.listTopics()).includes(topic));
