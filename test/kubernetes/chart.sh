@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Checks the Helm chart without a cluster: lints it with realistic values, runs rendering.ts, validates the output against several
-# Kubernetes versions' schemas, and verifies that deploy/kubernetes/jackdaw.yaml is up to date. Requires helm, and Python for the
-# schemas.
+# Checks the Helm chart without a cluster: lints it with realistic values, runs rendering.ts and jobs.ts, validates the output
+# against several Kubernetes versions' schemas, and verifies that deploy/kubernetes/jackdaw.yaml is up to date. Requires helm, and
+# Python for the schemas.
 #
 #   test/kubernetes/chart.sh            checks
 #   test/kubernetes/chart.sh --write    writes deploy/kubernetes/jackdaw.yaml
@@ -55,13 +55,14 @@ done
 echo "templates made from $(ls "$work"/*.yaml | wc -l) files of values"
 
 node dist/test/kubernetes/rendering.js
+node dist/test/kubernetes/jobs.js
 
 python3 -m venv "$work/python" 2>/dev/null &&
   "$work/python/bin/pip" install --quiet --disable-pip-version-check kubernetes-validate || {
   echo 'the schemas of Kubernetes were not checked: there is no Python with pip'
   exit 0
 }
-for version in 1.27.0 1.31.0 1.35.0 1.37.0; do
+for version in 1.27.0 1.31.0 1.36.0 1.37.0; do
   "$work/python/bin/kubernetes-validate" --strict --quiet --no-warn -k "$version" "$work"/*.yaml
   echo "the schemas of Kubernetes $version accept them"
 done
