@@ -24,6 +24,7 @@ import type { PartitionKey } from './replica-logs.ts';
 import type { ReplicaManager } from './replica-manager.ts';
 import type { ReplicationService } from './replication-service.ts';
 import { healthOf } from './successors.ts';
+import { WriteGate } from './write-gate.ts';
 
 export interface HandoversOptions {
   readonly clock: Clock;
@@ -43,8 +44,7 @@ interface PendingHandover {
   readonly machine: Handover;
   /** The metadata changes that this replica has yet to apply, in order. */
   readonly deferred: DesiredPartition[];
-  /** The callbacks of the produce requests that are being held. */
-  held: (() => void)[];
+  readonly gate: WriteGate;
 }
 
 const pollMs = 2;
@@ -82,7 +82,7 @@ export class Handovers {
     if (replica.leaderEpoch >= election.leaderEpoch) return;
     if (election.leaderEpoch > replica.minLeaderEpoch) sometimes('broker: leader learns of its successor from a follower');
     const handover = this.#stopLeading(replica, election);
-    if (handover?.machine.onNotice(followerId) === true) release(handover);
+    if (handover?.machine.onNotice(followerId) === true) handover.gate.open();
   }
 
   /** Returns a promise for the end of the time in which writes to the partition are held, or null. */
@@ -92,7 +92,8 @@ export class Handovers {
     const isSuccessor = handover.deferred.at(-1)?.state.leader === this.#options.nodeId;
     if (!handover.machine.isHoldingWrites(isSuccessor)) return null;
     sometimes('broker: write held during a handover');
-    return new Promise((resolve) => handover.held.push(resolve));
+    handover.gate.close();
+    return handover.gate.whenOpen;
   }
 
   /**
@@ -113,7 +114,7 @@ export class Handovers {
   }
 
   close(): void {
-    for (const handover of this.#pending.values()) release(handover);
+    for (const handover of this.#pending.values()) handover.gate.open();
     this.#pending.clear();
   }
 
@@ -161,7 +162,12 @@ export class Handovers {
   }
 
   #begin(replica: Partition): PendingHandover {
-    const handover: PendingHandover = { replica, machine: new Handover(this.#options.plannedLimitMs()), deferred: [], held: [] };
+    const handover: PendingHandover = {
+      replica,
+      machine: new Handover(this.#options.plannedLimitMs()),
+      deferred: [],
+      gate: new WriteGate(),
+    };
     this.#pending.set(replica, handover);
     if (!this.#isPolling) void this.#poll();
     return handover;
@@ -221,14 +227,8 @@ export class Handovers {
       replicas.resign(replica);
     }
     for (const desired of later) this.update(replica, desired);
-    release(handover);
+    handover.gate.open();
   }
-}
-
-function release(handover: PendingHandover): void {
-  const { held } = handover;
-  handover.held = [];
-  for (const resume of held) resume();
 }
 
 function causeOf(image: MetadataImage, oldLeaderId: NodeId, { replicas, isr }: PartitionState): HandoverCause {

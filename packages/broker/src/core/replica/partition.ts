@@ -15,6 +15,7 @@ import { PartitionBounds } from './partition-bounds.ts';
 import { PartitionReader } from './partition-reader.ts';
 import type { RemoteLog } from './remote-log.ts';
 import { fullVisibility, type Visibility } from './visibility.ts';
+import { WriteGate } from './write-gate.ts';
 
 export type Role =
   | { readonly kind: 'leader'; readonly leader: PartitionLeader }
@@ -108,8 +109,9 @@ export class Partition {
   #isRefetching = false;
   #lastKnownHighWatermark: Offset = 0;
   #hasReplicated = false;
-  /** Null unless writes are held. A hold comes from a follower's fetch, or from the broker's stop. */
-  #hold: { count: number; readonly ended: Promise<void>; readonly end: () => void } | null = null;
+  /** Closed while `#holdCount` is positive. A hold comes from a follower's fetch, or from the broker's stop. */
+  readonly #gate = new WriteGate();
+  #holdCount = 0;
 
   constructor(key: { topicName: string; topicId: string; partition: number }, desired: DesiredPartition, host: PartitionHost) {
     this.topicName = key.topicName;
@@ -247,18 +249,15 @@ export class Partition {
 
   /** A promise for the end of all calls of `holdWrites`, or null if there are none. */
   get whenHoldEnds(): Promise<void> | null {
-    return this.#hold?.ended ?? null;
+    return this.#gate.whenOpen;
   }
 
   /** Holds the writes that would not wait for a follower, until the returned function is called. It must be called only once. */
   holdWrites(): () => void {
-    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
-    const hold = (this.#hold ??= { count: 0, ended, end });
-    hold.count++;
+    this.#holdCount++;
+    this.#gate.close();
     return () => {
-      if (--hold.count > 0) return;
-      this.#hold = null;
-      hold.end();
+      if (--this.#holdCount === 0) this.#gate.open();
     };
   }
 

@@ -10,6 +10,7 @@ import type { QuorumView } from '../../runtime/rpc/messages.ts';
 import type { RpcChannel, RpcNetwork } from '../../runtime/rpc/rpc-network.ts';
 import { rpcMethods } from '../../runtime/rpc/services.ts';
 import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
+import { WriteGate } from './write-gate.ts';
 
 export interface PeerContactOptions {
   readonly nodeId: NodeId;
@@ -45,8 +46,7 @@ interface Hold {
   /** When the silence began. If the leader was idle, that may be long before its first unanswered write. */
   readonly silentSinceMs: number;
   /** Resolves when the held writes must be appended or rejected. */
-  readonly ended: Promise<void>;
-  readonly end: () => void;
+  readonly gate: WriteGate;
   isRejecting: boolean;
   isReported: boolean;
   /** When the first response came after a long silence, or null. */
@@ -95,7 +95,7 @@ export class PeerContact {
 
   /** A promise for the end of the hold, or null if writes are not being held. */
   get whenHoldEnds(): Promise<void> | null {
-    return this.#hold === null || this.#hold.isRejecting ? null : this.#hold.ended;
+    return this.#hold?.gate.whenOpen ?? null;
   }
 
   /** Whether the silence has outlasted the hold, so that writes are rejected. */
@@ -138,7 +138,7 @@ export class PeerContact {
     this.#hold = null;
     if (hold === null) return;
     if (!hold.isRejecting) sometimes('broker: held acks=1 writes resumed');
-    hold.end();
+    hold.gate.open();
     if (hold.isReported) this.#options.onRegained(this.#options.clock.monotonicMs() - hold.sinceMs);
   }
 
@@ -167,9 +167,10 @@ export class PeerContact {
   #keepHolding(nowMs: number): void {
     if (this.#hold === null) {
       sometimes('broker: acks=1 writes held because no peer responds');
-      const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+      const gate = new WriteGate();
+      gate.close();
       const silentSinceMs = Math.min(this.#unansweredMs ?? nowMs, nowMs - this.#options.quorumQuietMs());
-      this.#hold = { sinceMs: nowMs, silentSinceMs, ended, end, isRejecting: false, isReported: false, regainedMs: null };
+      this.#hold = { sinceMs: nowMs, silentSinceMs, gate, isRejecting: false, isReported: false, regainedMs: null };
       return;
     }
     const hold = this.#hold;
@@ -239,5 +240,5 @@ export class PeerContact {
 function reject(hold: Hold): void {
   if (!hold.isRejecting) sometimes('broker: held acks=1 writes rejected');
   hold.isRejecting = true;
-  hold.end();
+  hold.gate.open();
 }
