@@ -31,7 +31,7 @@ export interface FetchPartition {
 export interface TrackedPartition extends FetchPartition, IdleReader {
   /** Partitions are read in ascending order of this number. */
   order: number;
-  /** The replica whose events end the idle state, or null if the partition is active. */
+  /** The replica whose events end the idle state or a watch. Null if the partition is active and not watched. */
   idleReplica: Partition | null;
   /** In a full fetch, the result of the read that made the partition idle. The response has it unless there is a later read. */
   idleResponse: PartitionResponse | null;
@@ -137,11 +137,19 @@ export class FetchPartitions {
 
   /** Skips the partition until the replica changes. Call it in the same event-loop turn as the read that found nothing new. */
   trySetIdle(partition: TrackedPartition, replica: Partition): boolean {
-    if (partition.idleReplica === replica) return true;
+    if (partition.idleReplica !== null) return partition.idleReplica === replica;
     if (this.#isClosed || !this.#active.delete(partition)) return false;
     partition.idleReplica = replica;
     replica.idleReaders.add(partition);
     return true;
+  }
+
+  /** Reports the next change of an active partition's replica to `onActivated`. `activate` cancels that. */
+  watch(partition: TrackedPartition, replica: Partition): void {
+    // A later request in the session may have removed the partition.
+    if (partition.idleReplica !== null || !(this.#isClosed || this.#active.has(partition))) return;
+    partition.idleReplica = replica;
+    replica.idleReaders.add(partition);
   }
 
   activate(partition: TrackedPartition): void {

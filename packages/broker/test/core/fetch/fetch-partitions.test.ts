@@ -63,3 +63,17 @@ test('the fetch count of a partition includes the fetches that skipped it', () =
   for (let fetches = 0; fetches < 5; fetches++) session.beginFetch();
   assert.deepEqual([session.takeFetchCount(tracked(0)), session.takeFetchCount(tracked(0))], [5, 0]);
 });
+
+test('a watched partition wakes a fetch once for any change, and stays active', () => {
+  const { session, replica, tracked, toRead } = idleSession(2);
+  for (const index of [0, 1]) session.activate(tracked(index));
+  const removed = tracked(1);
+  session.delete('1');
+  let wakeUps = 0;
+  session.onActivated = () => wakeUps++;
+  session.watch(tracked(0), replica(0));
+  session.watch(removed, replica(1));
+  assert.deepEqual([toRead(), wakeUps], [[0], 0]);
+  for (const index of [0, 0, 1]) replica(index).notifyLogStart();
+  assert.deepEqual([toRead(), wakeUps], [[0], 1]);
+});
