@@ -1,12 +1,20 @@
 /** Tests retried voter changes whose first response was lost in a leader change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ManualClock } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Voter, Voters } from '@jackdaw/raft';
 import { changeVoter } from '../../src/api/shared/voter-changes.ts';
 
 const voter: Voter = { directoryId: 'd', isVacant: false, data: new Uint8Array(0) };
-const timers = { setTimer: (_ms: number, call: () => void) => (setImmediate(call), { cancel: () => undefined }) };
+const clock = new ManualClock();
+const timers = {
+  setTimer: (ms: number, call: () => void) => {
+    clock.advance(ms);
+    setImmediate(call);
+    return { cancel: () => undefined };
+  },
+};
 const responseOf = (errorCode: number) => ({ errorCode, errorMessage: 'as the leader says it', throttleTimeMs: 0 });
 const votersOf = (...ids: number[]): Voters => new Map(ids.map((id) => [id, voter]));
 
@@ -27,7 +35,7 @@ function requestChange({
     quorum.voters = after;
     return responseOf(errorCode);
   };
-  return changeVoter({ quorum, timers }, { id: 1, votes }, respond);
+  return changeVoter({ quorum, clock, timers }, { id: 1, votes }, respond);
 }
 
 test('VOTER_NOT_FOUND counts as success if the voter was removed in the meantime', async () => {

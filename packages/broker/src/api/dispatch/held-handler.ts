@@ -8,7 +8,7 @@
 import { sometimes } from '@jackdaw/base';
 import { ApiKey } from '@jackdaw/protocol';
 import { offsetsTopic } from '../../core/groups/group-service.ts';
-import { sleep } from '../../runtime/time/sleep.ts';
+import { waitUntil } from '../../runtime/time/wait-until.ts';
 import type { BrokerServices } from './broker-services.ts';
 import type { ApiHandler, RequestContext } from './handler.ts';
 
@@ -72,9 +72,8 @@ async function handleWhenReady(
   // A pipelined commit must not overtake this request.
   connection.mute();
   try {
-    while (!connection.isClosed && broker.clock.monotonicMs() - receivedMs < longestWaitMs(broker, groupIds)) {
-      await sleep(broker.timers, pollIntervalMs);
-    }
+    const hasWaitedEnough = (): boolean => broker.clock.monotonicMs() - receivedMs >= longestWaitMs(broker, groupIds);
+    await waitUntil(broker.timers, hasWaitedEnough, { intervalMs: pollIntervalMs, isOver: () => connection.isClosed });
     // Not awaited: the next request may start as soon as this one has taken its place in the order of writes.
     return handle();
   } finally {

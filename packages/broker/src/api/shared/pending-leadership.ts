@@ -9,7 +9,7 @@
 import { sometimes } from '@jackdaw/base';
 import { isError, type ProduceRequest } from '@jackdaw/protocol';
 import { findTopic } from '../../core/replica/topic-lookup.ts';
-import { sleep } from '../../runtime/time/sleep.ts';
+import { waitUntil } from '../../runtime/time/wait-until.ts';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
 import type { HandlerResponse, Outcome, RequestContext } from '../dispatch/request-context.ts';
 
@@ -48,12 +48,13 @@ async function proceedInOrder<RD>(broker: Broker, { request, connection, proceed
 
 async function waitForLeadership(broker: Broker, request: Attempt<unknown>['request']): Promise<void> {
   const sinceMs = broker.clock.monotonicMs();
-  const isLate = (limitMs: number): boolean => broker.clock.monotonicMs() - sinceMs >= Math.min(limitMs, request.timeoutMs);
-  for (let limitMs = longestWaitMs(broker, request); limitMs > 0; limitMs = longestWaitMs(broker, request)) {
-    if (isLate(limitMs)) return;
-    await sleep(broker.timers, pollIntervalMs);
-  }
-  sometimes('broker: produce came before its partition was led');
+  const isOver = (): boolean =>
+    broker.clock.monotonicMs() - sinceMs >= Math.min(longestWaitMs(broker, request), request.timeoutMs);
+  const isReady = await waitUntil(broker.timers, () => longestWaitMs(broker, request) === 0, {
+    intervalMs: pollIntervalMs,
+    isOver,
+  });
+  if (isReady) sometimes('broker: produce came before its partition was led');
 }
 
 /** Returns the maximum wait for the request, or 0 if every partition is either ready here or led by another broker. */

@@ -6,6 +6,7 @@
 import type { NodeId } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { votingIds } from '@jackdaw/raft';
+import { waitUntil } from '../../runtime/time/wait-until.ts';
 import type { BrokerServices } from '../dispatch/broker-services.ts';
 
 /** How long to wait for this node to learn the new voter set. */
@@ -25,7 +26,11 @@ export interface RequestedVoterChange {
 
 /** Sends the request and returns its response. Turns the error into success if the change took effect during this call. */
 export async function changeVoter<Response extends VoterChangeResult>(
-  { quorum, timers }: Pick<BrokerServices, 'timers'> & { readonly quorum: Pick<BrokerServices['quorum'], 'voters'> },
+  {
+    quorum,
+    clock,
+    timers,
+  }: Pick<BrokerServices, 'clock' | 'timers'> & { readonly quorum: Pick<BrokerServices['quorum'], 'voters'> },
   { id, votes }: RequestedVoterChange,
   send: () => Promise<Response>,
 ): Promise<Response> {
@@ -34,8 +39,9 @@ export async function changeVoter<Response extends VoterChangeResult>(
   const response = await send();
   const isNothingToDo = response.errorCode === (votes ? ErrorCode.DUPLICATE_VOTER : ErrorCode.VOTER_NOT_FOUND);
   if (!isNothingToDo || wasApplied) return response;
-  for (let waitedMs = 0; !isApplied() && waitedMs < voterSetWaitMs; waitedMs += pollIntervalMs) {
-    await new Promise<void>((resolve) => void timers.setTimer(pollIntervalMs, resolve));
-  }
-  return isApplied() ? { ...response, errorCode: ErrorCode.NONE, errorMessage: null } : response;
+  const deadlineMs = clock.monotonicMs() + voterSetWaitMs;
+  const polling = { intervalMs: pollIntervalMs, isOver: () => clock.monotonicMs() >= deadlineMs };
+  return (await waitUntil(timers, isApplied, polling))
+    ? { ...response, errorCode: ErrorCode.NONE, errorMessage: null }
+    : response;
 }

@@ -5,7 +5,7 @@
 import type { Timers } from '@jackdaw/base';
 import type { WorkaroundName } from '@jackdaw/metadata';
 import { ApiKey } from '@jackdaw/protocol';
-import { sleep } from '../../runtime/time/sleep.ts';
+import { waitUntil } from '../../runtime/time/wait-until.ts';
 import type { LostPeers } from '../peers/lost-peers.ts';
 import { isKafkajs, isSarama, type ClientTraits } from './recognition.ts';
 import type { WorkaroundSwitches } from './switches.ts';
@@ -34,7 +34,7 @@ export class MetadataDelay {
 
   async #waitForFencing(): Promise<void> {
     const { lostPeers, timers } = this.#options;
-    while (lostPeers.isFencingExpected) await sleep(timers, pollIntervalMs);
+    await waitUntil(timers, () => !lostPeers.isFencingExpected, { intervalMs: pollIntervalMs });
   }
 }
 

@@ -8,6 +8,7 @@ import type { GroupShard } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, internalTopics, type ListClassicConsumersResponse } from '@jackdaw/protocol';
 import { sleep } from '../../runtime/time/sleep.ts';
+import { waitUntil } from '../../runtime/time/wait-until.ts';
 import { peerApis } from '../peers/peer-apis.ts';
 import { PeerError, type PeerClient } from '../peers/peer-client.ts';
 
@@ -64,13 +65,13 @@ export async function listClassicConsumers(
   partitions: readonly number[],
 ): Promise<ListClassicConsumersResponse> {
   const deadlineMs = broker.clock.monotonicMs() + loadWaitMs;
+  const polling = { intervalMs: pollIntervalMs, isOver: () => broker.clock.monotonicMs() >= deadlineMs };
   const slices = new Slices('ListClassicConsumers', broker);
   const groups: Groups[number][] = [];
   let names = 0;
   for (const partition of partitions) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    while (broker.groups.loadedShardAt(partition) === undefined && broker.clock.monotonicMs() < deadlineMs)
-      await sleep(broker.timers, pollIntervalMs);
+    await waitUntil(broker.timers, () => broker.groups.loadedShardAt(partition) !== undefined, polling);
     const shard = broker.groups.loadedShardAt(partition);
     if (shard === undefined) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, groups: [] };
     for (const group of shard.listClassicConsumers()) {
