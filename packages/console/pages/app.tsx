@@ -1,11 +1,14 @@
 // The layout shared by all pages: navigation, cluster identity and connection status.
 import type { ComponentChild } from 'preact';
 import { duration, visibleLine } from './format.ts';
+import { DataScope } from './parts/data-scope.tsx';
+import { ActionButton, ActionNotice } from './parts/form.tsx';
 import { LostConnection } from './parts/lost-connection.tsx';
 import { ChangePassword } from './parts/password-dialog.tsx';
+import { receivedDrafts } from './state/draft.ts';
 import { overview } from './state/live.ts';
 import { linkTo, route } from './state/route.ts';
-import { can, isLoginMissing, logOut, session } from './state/session.ts';
+import { can, isLoginMissing, logOut, session, viewer } from './state/session.ts';
 import { Access } from './views/access.tsx';
 import { Audit } from './views/audit.tsx';
 import { Backup } from './views/backup.tsx';
@@ -57,14 +60,15 @@ export function App() {
   const { title } = navigationItems.find((one) => one.path === section) ?? { title: 'Console' };
   document.title = `${name === undefined ? '' : `${visibleLine(name)} · `}${title} – Jackdaw`;
   return (
-    <div class="frame">
+    <div class="frame" key={viewer.value}>
       <a class="skip" href="#content" onClick={focusContent}>
         Skip to content
       </a>
       <Side current={section} />
       <main id="content" tabIndex={-1}>
         <LostConnection />
-        {viewOf(section, name, part)}
+        <ActionNotice />
+        <DataScope key={receivedDrafts.value}>{viewOf(section, name, part)}</DataScope>
       </main>
     </div>
   );
@@ -145,9 +149,7 @@ function Side({ current }: { current: string }) {
           {user.isLoginRequired && user.principal !== null && (
             <p title={user.groups.map((group) => `Group:${visibleLine(group)}`).join('\n')}>
               {visibleLine(user.principal)}{' '}
-              <button type="button" class="link" onClick={() => void logOut()}>
-                Log out
-              </button>
+              <ActionButton title="Log out" class="link" unknownOutcome="You may still be logged in." onRun={logOut} />
             </p>
           )}
           {user.isLoginRequired &&

@@ -91,6 +91,11 @@ export function localTime(at: number): string {
   return isTime(at) ? clockFormat.format(at).replace(',', '.') : String(at);
 }
 
+/** Formats a timestamp for a `datetime-local` input. Returns an empty text for an invalid time. */
+export function inputTime(at: number): string {
+  return isTime(at) ? localTime(at).slice(0, 19).replace(' ', 'T') : '';
+}
+
 export function clock(at: number): string {
   return localTime(at).slice(11);
 }

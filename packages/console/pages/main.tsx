@@ -1,6 +1,7 @@
 // The console's entry point in the browser.
 import { render } from 'preact';
 import { App } from './app.tsx';
+import { receiveDraft } from './state/draft.ts';
 import { enableConsoleFailover } from './state/failover.ts';
 import { followCluster } from './state/live.ts';
 
@@ -8,6 +9,7 @@ const element = document.querySelector('#app');
 if (element !== null) render(<App />, element);
 followCluster();
 enableConsoleFailover();
+receiveDraft();
 
 // The / key focuses the page's search field.
 addEventListener('keydown', (event) => {

@@ -7,10 +7,8 @@ import { hasFilter } from './search.ts';
 export function FilterWarningsNote({ topic, query }: { topic: string; query: MessageQuery }) {
   const isChecked = hasFilter(query) || query.from?.startsWith('@') === true;
   const path = isChecked ? ['topics', topic, 'filter'] : null;
-  const { data, error } = useApi<FilterWarnings | undefined>(path, { query: { ...query } });
-  // Show no warnings if the request failed, because `data` then belongs to the previous query. The search results display the
-  // error.
-  const warnings = error === null ? (data?.warnings ?? []) : [];
+  const { data } = useApi<FilterWarnings | undefined>(path, { query: { ...query }, everyMs: null });
+  const warnings = data?.warnings ?? [];
   return (
     <>
       {warnings.map((warning) => (

@@ -4,9 +4,9 @@ import { useState } from 'preact/hooks';
 import type { Bytes, Message } from '../../src/contract.ts';
 import { bytes, clock, exactTime, visible, visibleLine, zoneAt } from '../format.ts';
 import { Badge, Copy } from '../parts/texts.tsx';
-import { apiUrl } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
 import { consumeArguments, hexDump, jsonOf, keyOfMessage, preview } from './content.ts';
+import { DownloadLink } from './download-link.tsx';
 import { JsonTree } from './json-tree.tsx';
 import { ResendButton } from './resend-dialog.tsx';
 
@@ -93,13 +93,9 @@ function Details({ topic, message, actions }: { topic: string; message: Message;
         <span class="quiet">
           Partition {partition}, offset {offset}, {exactTime(timestamp)}
         </span>
-        <a
-          class="button small"
-          href={apiUrl(['topics', topic, 'download'], query)}
-          download={`${topic}-${partition}-${offset}.json`}
-        >
+        <DownloadLink topic={topic} query={query} file={`${topic}-${partition}-${offset}.json`}>
           Download
-        </a>
+        </DownloadLink>
         {actions === undefined && (
           <ResendButton title="Resend" topic={topic} query={isolation} ranges={[{ partition, from: offset, to: offset + 1 }]} />
         )}

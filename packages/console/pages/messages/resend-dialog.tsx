@@ -1,10 +1,12 @@
 // The dialog that resends one message or a search result: choose a topic, preview, send, and read the report.
-import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MessageQuery, OffsetSpan, ResendProblem } from '../../src/contract.ts';
 import { count, plural, visibleLine } from '../format.ts';
-import { useAction } from '../parts/dialog.tsx';
+import { Modal } from '../parts/dialog.tsx';
 import { Field } from '../parts/fields.tsx';
+import { ActionButton } from '../parts/form.tsx';
 import { Name, Problem } from '../parts/texts.tsx';
+import { useAction } from '../state/action.ts';
 import { session } from '../state/session.ts';
 import { keyOfMessage } from './content.ts';
 import { FilterWarningsNote } from './filter-warnings-note.tsx';
@@ -39,18 +41,14 @@ export function ResendButton({ title, isHidden = false, ...props }: ResendProps 
 }
 
 function ResendDialog({ topic, query, ranges, onClose }: ResendProps & { onClose: () => void }) {
-  const element = useRef<HTMLDialogElement>(null);
   const aborter = useRef(new AbortController());
-  const id = useId();
-  const { run, isBusy, error } = useAction();
+  const action = useAction({ title: 'Resend' });
+  const { isBusy, error } = action;
   const [choice, setChoice] = useState({ to: topic, keepPartitions: false, keepTimestamps: false });
   const [found, setFound] = useState(0);
   const [plan, setPlan] = useState<Plan | null>(null);
   const [report, setReport] = useState<Report | null>(null);
-  useEffect(() => {
-    element.current?.showModal();
-    return () => aborter.current.abort();
-  }, []);
+  useEffect(() => () => aborter.current.abort(), []);
   function change(changes: Partial<typeof choice>): void {
     setChoice({ ...choice, ...changes });
     setPlan(null);
@@ -69,60 +67,49 @@ function ResendDialog({ topic, query, ranges, onClose }: ResendProps & { onClose
     await runResend(resend, plan, start, setReport);
   }
   const isSending = isBusy && report !== null;
-  const action = plan === null ? 'Preview' : report === null ? `Resend ${plural(plan.count, 'record')}` : 'Send the rest';
+  const isReady = choice.to.trim() !== '' && plan?.count !== 0 && report?.parts.length !== 0;
+  const stop = (): void => aborter.current.abort();
+  const nextStep = plan === null ? 'Preview' : report === null ? `Resend ${plural(plan.count, 'record')}` : 'Send the rest';
   return (
-    <dialog
-      ref={element}
+    <Modal
+      title={ranges === undefined ? 'Resend all messages of this search' : 'Resend this message'}
       class="resend"
-      aria-labelledby={id}
+      action={action}
+      isReady={isReady}
+      onSubmit={() => proceed(report)}
       onClose={onClose}
-      onCancel={(event) => {
-        // Escape stops a running resend, and leaves its report on the screen.
-        if (isSending) event.preventDefault();
-        aborter.current.abort();
-      }}
+      onInterrupt={isSending ? stop : onClose}
     >
-      <form
-        onSubmit={(event) => {
-          event.preventDefault();
-          void run(() => proceed(report));
-        }}
-      >
-        <h2 id={id}>{ranges === undefined ? 'Resend all messages of this search' : 'Resend this message'}</h2>
-        <fieldset disabled={isBusy || report !== null}>
-          <Field label="To topic" value={choice.to} onText={(to) => change({ to })} />
-          {options.map(([name, label]) => (
-            <label key={name} class="check">
-              <input
-                type="checkbox"
-                checked={choice[name]}
-                onChange={(event) => change({ [name]: event.currentTarget.checked })}
-              />
-              {label}
-            </label>
-          ))}
-        </fieldset>
-        {isBusy && plan === null && <p role="status">Searching… {count(found)} found</p>}
-        {plan !== null && report === null && <Preview topic={topic} query={query} to={choice.to.trim()} plan={plan} />}
-        {plan !== null && report !== null && <Outcome topic={topic} plan={plan} report={report} isSending={isSending} />}
-        {error !== null && <Problem text={error} />}
-        <div class="actions">
-          <button type="button" onClick={isSending ? () => aborter.current.abort() : onClose}>
-            {isSending ? 'Stop' : report === null ? 'Cancel' : 'Close'}
+      <fieldset disabled={isBusy || report !== null}>
+        <Field label="To topic" value={choice.to} onText={(to) => change({ to })} />
+        {options.map(([name, label]) => (
+          <label key={name} class="check">
+            <input type="checkbox" checked={choice[name]} onChange={(event) => change({ [name]: event.currentTarget.checked })} />
+            {label}
+          </label>
+        ))}
+      </fieldset>
+      {isBusy && plan === null && <p role="status">Searching… {count(found)} found</p>}
+      {plan !== null && report === null && <Preview topic={topic} query={query} to={choice.to.trim()} plan={plan} />}
+      {plan !== null && report !== null && <Outcome topic={topic} plan={plan} report={report} isSending={isSending} />}
+      {error !== null && <Problem text={error} />}
+      <div class="actions">
+        <button type="button" onClick={isSending ? stop : onClose}>
+          {isSending ? 'Stop' : report === null ? 'Cancel' : 'Close'}
+        </button>
+        {report !== null && report.problems.length > 0 && (
+          <ActionButton
+            title={report.parts.length === 0 ? 'Retry one by one' : 'Retry one by one, then continue'}
+            onRun={() => proceed(withFailuresRetried(report))}
+          />
+        )}
+        {report?.parts.length !== 0 && (
+          <button type="submit" class="primary" disabled={isBusy || !isReady}>
+            {nextStep}
           </button>
-          {report !== null && report.problems.length > 0 && (
-            <button type="button" disabled={isBusy} onClick={() => void run(() => proceed(withFailuresRetried(report)))}>
-              {report.parts.length === 0 ? 'Retry one by one' : 'Retry one by one, then continue'}
-            </button>
-          )}
-          {report?.parts.length !== 0 && (
-            <button type="submit" class="primary" disabled={isBusy || choice.to.trim() === '' || plan?.count === 0}>
-              {action}
-            </button>
-          )}
-        </div>
-      </form>
-    </dialog>
+        )}
+      </div>
+    </Modal>
   );
 }
 

@@ -2,9 +2,10 @@
  * Loads pages of messages for one query. With a filter, it keeps scanning until a page is full or the log ends. It reports the
  * number of records scanned, because an empty result may only mean that the scan is incomplete.
  */
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Message, MessagePage, MessageQuery, Unevaluated } from '../../src/contract.ts';
-import { call, messageOf } from '../state/api.ts';
+import { ApiError, call } from '../state/api.ts';
+import { failureOf, useReportedFailure, type Failure } from '../state/data-scope.ts';
 
 export interface Found {
   readonly messages: readonly Message[];
@@ -14,10 +15,11 @@ export interface Found {
   readonly openTransactions: NonNullable<MessagePage['openTransactions']>;
   readonly unevaluated?: Unevaluated | undefined;
   readonly isRunning: boolean;
-  readonly error: string | null;
+  readonly failure: Failure | null;
 }
 
 const pageLength = 50;
+const retryMs = 3000;
 const nothing: Found = {
   messages: [],
   scanned: 0,
@@ -25,10 +27,10 @@ const nothing: Found = {
   offlinePartitions: [],
   openTransactions: [],
   isRunning: true,
-  error: null,
+  failure: null,
 };
 
-export function useMessages(topic: string, query: MessageQuery | null): Found & { more: () => void; stop: () => void } {
+export function useMessages(topic: string, query: MessageQuery): Found & { more: () => void; stop: () => void } {
   const [found, setFound] = useState<Found>(nothing);
   const aborter = useRef(new AbortController());
   const key = JSON.stringify([topic, query]);
@@ -37,15 +39,15 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
     aborter.current.abort();
     const controller = new AbortController();
     aborter.current = controller;
-    const isFiltered = query !== null && hasFilter(query);
+    const isFiltered = hasFilter(query);
     const targetCount = start.messages.length + pageLength;
-    let state: Found = { ...start, isRunning: true, error: null };
+    let state: Found = { ...start, isRunning: true };
     setFound(state);
     try {
       do {
         const parameters = { ...query, limit: pageLength, cursor: state.next };
         const page = await call<MessagePage>(['topics', topic, 'messages'], { query: parameters, signal: controller.signal });
-        const messages = [...state.messages, ...ordered(page.messages, query?.from)];
+        const messages = [...state.messages, ...ordered(page.messages, query.from)];
         const { offlinePartitions = state.offlinePartitions, openTransactions = state.openTransactions } = page;
         const unevaluated = sumOfUnevaluated(state.unevaluated, page.unevaluated);
         state = {
@@ -56,17 +58,24 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
           unevaluated,
           scanned: state.scanned + page.scanned,
           next: page.next,
+          failure: null,
         };
         setFound(state);
       } while (isFiltered && state.next !== null && state.messages.length < targetCount);
       setFound({ ...state, isRunning: false });
     } catch (error) {
-      if (!controller.signal.aborted) setFound({ ...state, isRunning: false, error: messageOf(error) });
+      if (controller.signal.aborted) return;
+      // A search that was interrupted keeps its results, and the user can continue it.
+      const failure = failureOf(error, state.next === null ? null : Date.now());
+      setFound({ ...(failure.status === 'stale' ? state : nothing), isRunning: false, failure });
+      const isRetriable = failure.status === 'failed' && !(error instanceof ApiError && error.isRejection);
+      if (isRetriable) setTimeout(() => controller.signal.aborted || void read({ ...nothing, failure }), retryMs);
     }
   }
 
-  useEffect(() => {
-    if (query === null) return undefined;
+  useReportedFailure(found.failure);
+  // A layout effect, so that the previous search's results are never painted below the new search.
+  useLayoutEffect(() => {
     void read(nothing);
     return () => aborter.current.abort();
   }, [key]);

@@ -3,8 +3,7 @@
 import type { Attention as AttentionData, DeadLetterSummary, StalledGroup } from '../../src/contract.ts';
 import { count, plural } from '../format.ts';
 import { seconds } from '../parts/lag.tsx';
-import { Badge, Name, Problem, When } from '../parts/texts.tsx';
-import { lostSince } from '../state/live.ts';
+import { Badge, Name, When } from '../parts/texts.tsx';
 import { useApi } from '../state/query.ts';
 import { linkTo, route } from '../state/route.ts';
 import { unreadLink } from '../views/unread-records.tsx';
@@ -15,8 +14,7 @@ const maxTopics = 5;
 
 export function Attention() {
   const query = { stuckAfterMs: route.value.query.get('stuckAfterMs') };
-  const { data, error } = useApi<AttentionData>(['attention'], { query, everyMs: refreshMs });
-  if (error !== null && lostSince.value === null) return <Problem text={`Stuck groups and dead letters are unknown: ${error}`} />;
+  const { data } = useApi<AttentionData>(['attention'], { query, everyMs: refreshMs });
   if (data === null) return null;
   const { stalledGroups: groups, deadLetters, uncheckedTopics, queuesWithoutWorkers: queues = [] } = data;
   if (groups?.total === 0 && deadLetters.length + uncheckedTopics + queues.length === 0) return null;

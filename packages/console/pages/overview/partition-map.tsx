@@ -3,11 +3,10 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { BrokerRow, PartitionMap as MapData } from '../../src/contract.ts';
 import { count, plural } from '../format.ts';
-import { Problem } from '../parts/texts.tsx';
-import { messageOf } from '../state/api.ts';
+import { QueryCheck, useQueryText } from '../parts/query-fields.tsx';
 import { partitionsVersion } from '../state/live.ts';
-import { go, linkTo } from '../state/route.ts';
-import { loadMap } from './load-map.ts';
+import { useApi } from '../state/query.ts';
+import { go, linkTo, route } from '../state/route.ts';
 import { mapCanvas, type MapCanvas } from './map-canvas.ts';
 import { cellsOf, describePartition, gridOf, mapTopicsOf, type Cells, type Grid } from './partition-cells.ts';
 
@@ -19,6 +18,12 @@ const legend = [
   ['arriving', 'being added'],
 ] as const;
 
+/**
+ * The maximum number of topics in the map. With more, the cells would be too small to point at, so users narrow the map with the
+ * search field.
+ */
+const maxTopics = 10_000;
+
 interface MapProps {
   readonly brokers: readonly BrokerRow[];
   /** The cluster's partition count, used to reserve space before the map has loaded. */
@@ -26,8 +31,14 @@ interface MapProps {
 }
 
 export function PartitionMap({ brokers, partitions }: MapProps) {
-  const [search, setSearch] = useState('');
-  const { map, error } = useMap(search);
+  const search = route.value.query.get('search') ?? '';
+  const { value: typed, onText } = useQueryText('search');
+  const { data: map } = useApi<MapData>(['partitions'], {
+    query: { search, limit: maxTopics },
+    everyMs: null,
+    keepsPrevious: true,
+    version: partitionsVersion.value,
+  });
   const [width, setWidth] = useState(0);
   const field = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -38,8 +49,7 @@ export function PartitionMap({ brokers, partitions }: MapProps) {
     return () => observer.disconnect();
   }, []);
   const states = brokers.map(({ id, state }) => `${id}${state}`).join();
-  const [showsInternal, setShowsInternal] = useState(false);
-  const showsAll = showsInternal || search !== '';
+  const showsAll = route.value.query.get('internal') === '1' || search !== '';
   const cells = useMemo(() => cellsOf(mapTopicsOf(map?.topics ?? [], showsAll), brokers), [map, states, showsAll]);
   const loadedPartitions = (map?.topics ?? []).reduce((sum, topic) => sum + topic.partitions.length, 0);
   const grid = gridOf({
@@ -59,19 +69,15 @@ export function PartitionMap({ brokers, partitions }: MapProps) {
             </li>
           ))}
         </ul>
-        <label class="check">
-          <input type="checkbox" checked={showsInternal} onChange={() => setShowsInternal(!showsInternal)} />
-          Internal
-        </label>
+        <QueryCheck name="internal" label="Internal" />
         <input
           type="search"
           aria-label="Filter the map by topic"
           placeholder="Topics…"
-          value={search}
-          onInput={(event) => setSearch(event.currentTarget.value)}
+          value={typed}
+          onInput={(event) => onText(event.currentTarget.value)}
         />
       </header>
-      {error !== null && <Problem text={error} />}
       <Rows
         brokers={brokers}
         cells={cells}
@@ -197,48 +203,4 @@ function Row({ states = new Uint8Array(), grid, picked, label, onPick, onOpen }:
       )}
     </>
   );
-}
-
-const typingMs = 150;
-/** The minimum delay between map requests, which limits reloads during a failover. */
-const minReloadIntervalMs = 120;
-
-/** Loads the map and reloads it whenever leaders or replicas may have changed, with one request in flight at a time. */
-function useMap(search: string): { map: MapData | null; error: string | null } {
-  const [state, setState] = useState<{ map: MapData | null; error: string | null }>({ map: null, error: null });
-  const version = partitionsVersion.value;
-  const latestVersion = useRef(version);
-  latestVersion.current = version;
-  const isRunning = useRef(false);
-  const aborter = useRef(new AbortController());
-  async function follow(signal: AbortSignal): Promise<void> {
-    for (let had = -1; had !== latestVersion.current && !signal.aborted;) {
-      had = latestVersion.current;
-      try {
-        const map = await loadMap(search, signal);
-        if (!signal.aborted) setState({ map, error: null });
-      } catch (error) {
-        if (!signal.aborted) setState((before) => ({ map: before.map, error: before.map === null ? messageOf(error) : null }));
-      }
-      await new Promise((resolve) => setTimeout(resolve, minReloadIntervalMs));
-    }
-    if (!signal.aborted) isRunning.current = false;
-  }
-  function start(): void {
-    if (isRunning.current) return;
-    isRunning.current = true;
-    void follow(aborter.current.signal);
-  }
-  useEffect(() => {
-    const own = new AbortController();
-    aborter.current = own;
-    isRunning.current = false;
-    const timer = setTimeout(start, search === '' ? 0 : typingMs);
-    return () => {
-      clearTimeout(timer);
-      own.abort();
-    };
-  }, [search]);
-  useEffect(start, [version]);
-  return state;
 }

@@ -2,12 +2,12 @@
 import { useState } from 'preact/hooks';
 import type { AclRow, NewUser, QuotaRow } from '../../src/contract.ts';
 import { call } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { Dialog } from './dialog.tsx';
 import { Field, Select, type Choice } from './fields.tsx';
 
 interface FormProps {
   readonly onClose: () => void;
-  readonly reload: () => void;
 }
 
 function choices(...values: readonly string[]): readonly Choice[] {
@@ -28,8 +28,8 @@ const operations = choices(
   'idempotent-write',
 );
 
-export function AclDialog({ onClose, reload }: FormProps) {
-  const [row, setRow] = useState<AclRow>({
+export function AclDialog({ onClose }: FormProps) {
+  const [row, setRow] = useDraft<AclRow>('access.row', {
     principal: 'User:',
     host: '*',
     operation: 'read',
@@ -38,17 +38,14 @@ export function AclDialog({ onClose, reload }: FormProps) {
     resourceName: '',
     patternType: 'literal',
   });
-  const set = (name: keyof AclRow) => (value: string) => setRow((before) => ({ ...before, [name]: value }));
+  const set = (name: keyof AclRow) => (value: string) => setRow({ ...row, [name]: value });
   return (
     <Dialog
       title="Add an ACL"
       action="Add"
       isReady={row.resourceName !== '' && /^\w+:./.test(row.principal)}
       onClose={onClose}
-      onConfirm={async () => {
-        await call(['acls'], { method: 'POST', body: row });
-        reload();
-      }}
+      onConfirm={() => call(['acls'], { method: 'POST', body: row })}
     >
       <Field
         label="Principal"
@@ -65,9 +62,7 @@ export function AclDialog({ onClose, reload }: FormProps) {
           label="Resource type"
           value={row.resourceType}
           choices={choices('topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user')}
-          onText={(kind) =>
-            setRow((before) => ({ ...before, resourceType: kind, resourceName: kind === 'cluster' ? 'kafka-cluster' : '' }))
-          }
+          onText={(kind) => setRow({ ...row, resourceType: kind, resourceName: kind === 'cluster' ? 'kafka-cluster' : '' })}
         />
         <Select
           label="Pattern type"
@@ -85,10 +80,10 @@ export function AclDialog({ onClose, reload }: FormProps) {
   );
 }
 
-export function UserDialog({ onClose, reload }: FormProps) {
-  const [name, setName] = useState('');
+export function UserDialog({ onClose }: FormProps) {
+  const [name, setName] = useDraft('access.name', '');
   const [password, setPassword] = useState('');
-  const [mechanism, setMechanism] = useState('SCRAM-SHA-512');
+  const [mechanism, setMechanism] = useDraft('access.mechanism', 'SCRAM-SHA-512');
   const body: NewUser = { name, password, mechanism };
   return (
     <Dialog
@@ -96,10 +91,7 @@ export function UserDialog({ onClose, reload }: FormProps) {
       action="Save"
       isReady={name !== '' && password !== ''}
       onClose={onClose}
-      onConfirm={async () => {
-        await call(['users'], { method: 'POST', body });
-        reload();
-      }}
+      onConfirm={() => call(['users'], { method: 'POST', body })}
     >
       <Field
         label="Name"
@@ -120,11 +112,11 @@ const quotaKinds = [
   { value: 'controller_mutation_rate', text: 'Partition mutations per second' },
 ];
 
-export function QuotaDialog({ onClose, reload }: FormProps) {
-  const [type, setType] = useState('user');
-  const [name, setName] = useState('');
-  const [kind, setKind] = useState('producer_byte_rate');
-  const [limit, setLimit] = useState('');
+export function QuotaDialog({ onClose }: FormProps) {
+  const [type, setType] = useDraft('access.type', 'user');
+  const [name, setName] = useDraft('access.name', '');
+  const [kind, setKind] = useDraft('access.kind', 'producer_byte_rate');
+  const [limit, setLimit] = useDraft('access.limit', '');
   const body: QuotaRow = { entity: { [type]: name === '' ? null : name }, quotas: { [kind]: Number(limit) } };
   return (
     <Dialog
@@ -132,10 +124,7 @@ export function QuotaDialog({ onClose, reload }: FormProps) {
       action="Save"
       isReady={limit !== '' && Number(limit) > 0}
       onClose={onClose}
-      onConfirm={async () => {
-        await call(['quotas'], { method: 'POST', body });
-        reload();
-      }}
+      onConfirm={() => call(['quotas'], { method: 'POST', body })}
     >
       <div class="pair">
         <Select label="Entity type" value={type} choices={choices('user', 'client-id', 'ip')} onText={setType} />

@@ -3,11 +3,15 @@ import { useState } from 'preact/hooks';
 import type { ConfigEntry, ConfigPatch, ConfigPatchResult } from '../../src/contract.ts';
 import { bytes, count, duration, visibleLine } from '../format.ts';
 import { call } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
-import { Dialog, stayOpen, useAction } from './dialog.tsx';
+import { route } from '../state/route.ts';
+import { Dialog, stayOpen } from './dialog.tsx';
 import { Field, Select } from './fields.tsx';
-import { Table, type Column } from './table.tsx';
-import { Badge, Problem, Prose } from './texts.tsx';
+import { ActionButton } from './form.tsx';
+import { QueryCheck } from './query-fields.tsx';
+import { Search, Table, type Column } from './table.tsx';
+import { Badge, Prose } from './texts.tsx';
 
 const sources: Readonly<Record<ConfigEntry['source'], string>> = {
   default: 'default',
@@ -32,10 +36,10 @@ const unprotected: ConfigEntry = {
 const brokerConfigsPerPage = 20;
 
 export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayChange: boolean }) {
-  const { data, error, reload } = useApi<{ entries: readonly ConfigEntry[] }>(path);
-  const [search, setSearch] = useState('');
-  const [isChangedOnly, setIsChangedOnly] = useState(false);
-  const [edited, setEdited] = useState<ConfigEntry | null>(null);
+  const { data } = useApi<{ entries: readonly ConfigEntry[] }>(path);
+  const search = route.value.query.get('search') ?? '';
+  const isChangedOnly = route.value.query.get('changed') === '1';
+  const [edited, setEdited] = useDraft<ConfigEntry | null>('config.edited', null);
   const listed = data?.entries ?? null;
   const lacksProtection = path[0] === 'topics' && listed?.every(({ name }) => name !== unprotected.name) === true;
   const entries = lacksProtection ? [...listed, unprotected].sort((a, b) => (a.name < b.name ? -1 : 1)) : listed;
@@ -49,17 +53,8 @@ export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayC
   return (
     <>
       <div class="toolbar">
-        <input
-          type="search"
-          aria-label="Search configs"
-          placeholder="Search config names and descriptions"
-          value={search}
-          onInput={(event) => setSearch(event.currentTarget.value)}
-        />
-        <label class="check">
-          <input type="checkbox" checked={isChangedOnly} onChange={(event) => setIsChangedOnly(event.currentTarget.checked)} />
-          Non-default values only ({count(changed)})
-        </label>
+        <Search label="Search configs" placeholder="Search config names and descriptions" />
+        <QueryCheck name="changed" label={`Non-default values only (${count(changed)})`} />
       </div>
       <Table
         key={`${isChangedOnly} ${search}`}
@@ -67,11 +62,10 @@ export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayC
         columns={columnsFor(mayChange, setEdited)}
         rows={rows ?? null}
         keyOf={({ name }) => name}
-        error={error}
         empty="No matching configs."
         maxRows={path[0] === 'brokers' ? brokerConfigsPerPage : undefined}
       />
-      {edited !== null && <EditDialog entry={edited} path={path} reload={reload} onClose={() => setEdited(null)} />}
+      {edited !== null && data !== null && <EditDialog entry={edited} path={path} onClose={() => setEdited(null)} />}
     </>
   );
 }
@@ -145,7 +139,6 @@ function valueText(value: string | null, type: string): string {
 interface EditProps {
   readonly entry: ConfigEntry;
   readonly path: readonly string[];
-  readonly reload: () => void;
   readonly onClose: () => void;
 }
 
@@ -154,16 +147,16 @@ const scopes = [
   { value: 'cluster', text: 'All brokers' },
 ];
 
-function EditDialog({ entry, path, reload, onClose }: EditProps) {
+function EditDialog({ entry, path, onClose }: EditProps) {
   const { name, documentation, type, defaultValue, source } = entry;
   const isBroker = path[0] === 'brokers';
-  const [value, setValue] = useState(entry.value ?? '');
-  const [scope, setScope] = useState<string>(isBroker ? (source === 'cluster' ? 'cluster' : 'broker') : 'topic');
+  const [value, setValue] = useDraft('config.value', entry.value ?? '');
+  const [scope, setScope] = useDraft<string>('config.scope', isBroker ? (source === 'cluster' ? 'cluster' : 'broker') : 'topic');
   const [unconfirmed, setUnconfirmed] = useState<UnconfirmedChange | null>(null);
   /** Applies a change at once, unless its dry run has warnings. */
   async function patch(body: ConfigPatch): Promise<typeof stayOpen | void> {
     const target = scope === 'cluster' ? ['brokers', 'default', 'config'] : path;
-    const apply = () => call(target, { method: 'PATCH', body }).then(reload);
+    const apply = () => call<void>(target, { method: 'PATCH', body });
     const preview = await call<ConfigPatchResult>(target, { method: 'PATCH', body, query: { dryRun: true } });
     if (preview.warnings.length === 0) return await apply();
     setUnconfirmed({ ...preview, apply });
@@ -190,12 +183,15 @@ function EditDialog({ entry, path, reload, onClose }: EditProps) {
         <p class="note warn">This broker's override takes precedence until you remove it.</p>
       )}
       {scope === source && (
-        <ResetButton
-          text={scope === 'cluster' ? 'Remove this cluster-wide value' : 'Remove this override and use the cluster default'}
-          reset={async () => {
-            if ((await patch({ reset: [name] })) !== stayOpen) onClose();
-          }}
-        />
+        <p>
+          <ActionButton
+            class="link"
+            title={scope === 'cluster' ? 'Remove this cluster-wide value' : 'Remove this override and use the cluster default'}
+            onRun={async () => {
+              if ((await patch({ reset: [name] })) !== stayOpen) onClose();
+            }}
+          />
+        </p>
       )}
     </Dialog>
   );
@@ -228,18 +224,4 @@ function WarningDialog({ name, change, onClose }: { name: string; change: Unconf
 function unitHint(name: string): string {
   if (name.endsWith('.ms')) return '. Accepts a duration such as 7d or 1h30m.';
   return name.endsWith('.bytes') ? '. Accepts a size such as 10GB or 512MiB.' : '';
-}
-
-function ResetButton({ text, reset }: { text: string; reset: () => Promise<void> }) {
-  const { run, isBusy, error } = useAction();
-  return (
-    <>
-      <p>
-        <button type="button" class="link" disabled={isBusy} onClick={() => void run(reset)}>
-          {text}
-        </button>
-      </p>
-      {error !== null && <Problem text={error} />}
-    </>
-  );
 }

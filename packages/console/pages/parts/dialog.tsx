@@ -2,7 +2,11 @@
 // the user's input is kept.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { messageOf } from '../state/api.ts';
+import { useAction, type Action } from '../state/action.ts';
+import type { Preview } from '../state/preview.ts';
+import { DataScope } from './data-scope.tsx';
+import { Form } from './form.tsx';
+import { LostConnection } from './lost-connection.tsx';
 import { Problem } from './texts.tsx';
 
 /** `onConfirm` resolves to this if the dialog has more to show. */
@@ -13,44 +17,85 @@ export interface DialogProps {
   readonly action: string;
   readonly isDangerous?: boolean;
   readonly isReady?: boolean;
+  /** What may have happened if the broker's response is lost. */
+  readonly unknownOutcome?: string;
   readonly onConfirm: () => Promise<unknown>;
   readonly onClose: () => void;
   readonly children?: ComponentChildren;
 }
 
-export function Dialog({ title, action, isDangerous = false, isReady = true, onConfirm, onClose, children }: DialogProps) {
-  const element = useRef<HTMLDialogElement>(null);
-  const isSubmitting = useRef(false);
-  const id = useId();
-  const { run, isBusy, error } = useAction();
-  useEffect(() => {
-    element.current?.showModal();
-  }, []);
-  function submit(event: Event): void {
-    event.preventDefault();
-    // Ignore the second submit of a double click, which can arrive before the next render has disabled the button.
-    if (isSubmitting.current) return;
-    isSubmitting.current = true;
-    void run(async () => (await onConfirm()) === stayOpen || onClose()).finally(() => {
-      isSubmitting.current = false;
-    });
+export function Dialog(props: DialogProps) {
+  const { title, isDangerous = false, isReady = true, unknownOutcome, onConfirm, onClose, children } = props;
+  const action = useAction({ title, unknownOutcome });
+  async function confirm(): Promise<void> {
+    if ((await onConfirm()) !== stayOpen) onClose();
   }
   return (
-    <dialog ref={element} aria-labelledby={id} onClose={onClose}>
-      <form onSubmit={submit}>
+    <Modal title={title} action={action} isReady={isReady} onSubmit={confirm} onClose={onClose}>
+      {children}
+      {action.error !== null && <Problem text={action.error} />}
+      <div class="actions">
+        <button type="button" disabled={action.isBusy} onClick={onClose}>
+          Cancel
+        </button>
+        <button type="submit" class={isDangerous ? 'danger' : 'primary'} disabled={!isReady || action.isBusy}>
+          {props.action}
+        </button>
+      </div>
+    </Modal>
+  );
+}
+
+interface ModalProps {
+  readonly title: string;
+  readonly action: Action;
+  readonly isReady: boolean;
+  readonly onSubmit: () => Promise<unknown>;
+  readonly onClose: () => void;
+  /** Called if the user presses Escape while the action runs. The dialog stays open, because closing it would stop nothing. */
+  readonly onInterrupt?: () => void;
+  readonly class?: string;
+  readonly children: ComponentChildren;
+}
+
+/** A dialog without its buttons. */
+export function Modal({ title, action, isReady, onSubmit, onClose, onInterrupt, class: className, children }: ModalProps) {
+  const element = useRef<HTMLDialogElement>(null);
+  const id = useId();
+  const show = (): void => element.current?.showModal();
+  useEffect(show, []);
+  function onEscape(event: Event): void {
+    if (!action.isBusy) return;
+    event.preventDefault();
+    onInterrupt?.();
+  }
+  // Browsers close a dialog on the second Escape, even if the page prevents it.
+  return (
+    <dialog ref={element} class={className} aria-labelledby={id} onCancel={onEscape} onClose={action.isBusy ? show : onClose}>
+      <Form action={action} isReady={isReady} onSubmit={onSubmit}>
         <h2 id={id}>{title}</h2>
-        {children}
-        {error !== null && <Problem text={error} />}
-        <div class="actions">
-          <button type="button" onClick={onClose}>
-            Cancel
-          </button>
-          <button type="submit" class={isDangerous ? 'danger' : 'primary'} disabled={!isReady || isBusy}>
-            {action}
-          </button>
-        </div>
-      </form>
+        <LostConnection />
+        <DataScope>{children}</DataScope>
+      </Form>
     </dialog>
+  );
+}
+
+export function PreviewButton({ preview, isReady }: { preview: Preview<unknown>; isReady: boolean }) {
+  return (
+    <>
+      <p>
+        <button
+          type="button"
+          class={preview.result === null ? 'primary' : ''}
+          disabled={!isReady || preview.isBusy}
+          onClick={preview.load}
+        >
+          Preview
+        </button>
+      </p>
+      {preview.error !== null && <Problem text={preview.error} />}
+    </>
   );
 }
 
@@ -74,24 +119,4 @@ export function DeleteDialog({
       </label>
     </Dialog>
   );
-}
-
-/** Tracks the busy state and error of one request at a time. `run` resolves to true on success. */
-export function useAction() {
-  const [isBusy, setIsBusy] = useState(false);
-  const [error, setError] = useState<string | null>(null);
-  async function run(action: () => Promise<unknown>): Promise<boolean> {
-    setIsBusy(true);
-    setError(null);
-    try {
-      await action();
-      return true;
-    } catch (failure) {
-      setError(messageOf(failure));
-      return false;
-    } finally {
-      setIsBusy(false);
-    }
-  }
-  return { run, isBusy, error };
 }

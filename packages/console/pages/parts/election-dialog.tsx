@@ -1,32 +1,40 @@
 // The dialog for a preferred leader election, and the summary of its result.
-import { useState } from 'preact/hooks';
 import type { ElectionResult } from '../../src/contract.ts';
 import { plural, visibleLine } from '../format.ts';
 import { call } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { Dialog } from './dialog.tsx';
 import { Field } from './fields.tsx';
 
-export function ElectLeaders({ onResult }: { onResult: (result: ElectionResult) => void }) {
-  const [isOpen, setIsOpen] = useState(false);
-  const [topic, setTopic] = useState('');
-  const body = topic === '' ? {} : { topic };
+interface ElectionProps {
+  readonly onResult: (result: ElectionResult) => void;
+}
+
+export function ElectLeaders({ onResult }: ElectionProps) {
+  const [isOpen, setIsOpen] = useDraft('election.isOpen', false);
   return (
     <>
       <button type="button" onClick={() => setIsOpen(true)}>
         Elect preferred leaders
       </button>
-      {isOpen && (
-        <Dialog
-          title="Elect preferred leaders"
-          action="Elect"
-          onClose={() => setIsOpen(false)}
-          onConfirm={async () => onResult(await call<ElectionResult>(['elections'], { method: 'POST', body }))}
-        >
-          <p>The first replica of each partition becomes its leader, if it is in sync.</p>
-          <Field label="Topic" value={topic} onText={setTopic} placeholder="all topics" />
-        </Dialog>
-      )}
+      {isOpen && <ElectionDialog onResult={onResult} onClose={() => setIsOpen(false)} />}
     </>
+  );
+}
+
+function ElectionDialog({ onResult, onClose }: ElectionProps & { onClose: () => void }) {
+  const [topic, setTopic] = useDraft('election.topic', '');
+  const body = topic === '' ? {} : { topic };
+  return (
+    <Dialog
+      title="Elect preferred leaders"
+      action="Elect"
+      onClose={onClose}
+      onConfirm={async () => onResult(await call<ElectionResult>(['elections'], { method: 'POST', body }))}
+    >
+      <p>The first replica of each partition becomes its leader, if it is in sync.</p>
+      <Field label="Topic" value={topic} onText={setTopic} placeholder="all topics" />
+    </Dialog>
   );
 }
 

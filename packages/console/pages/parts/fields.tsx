@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useId } from 'preact/hooks';
 import { zoneAt } from '../format.ts';
 
-interface FieldProps {
+export interface FieldProps {
   readonly label: string;
   readonly hint?: ComponentChildren;
   readonly value: string;
@@ -36,6 +36,22 @@ export function Field({ label, hint, value, onText, type = 'text', autoComplete 
   );
 }
 
+type TextAreaProps = Pick<FieldProps, 'hint' | 'value' | 'onText' | 'placeholder'> & {
+  readonly label: ComponentChildren;
+  readonly rows: number;
+  readonly disabled?: boolean;
+};
+
+export function TextArea({ label, hint, onText, ...rest }: TextAreaProps) {
+  return (
+    <label class="field">
+      <span>{label}</span>
+      <textarea {...rest} spellcheck={false} onInput={(event) => onText(event.currentTarget.value)} />
+      {hint !== undefined && <small>{hint}</small>}
+    </label>
+  );
+}
+
 export interface Choice {
   readonly value: string;
   readonly text: string;
@@ -49,11 +65,13 @@ interface SelectProps {
 }
 
 export function Select({ label, value, choices, onText }: SelectProps) {
+  // A link may carry a value that is not offered. It is in force, so it must be shown.
+  const all = choices.some((choice) => choice.value === value) ? choices : [...choices, { value, text: value }];
   return (
     <label class="field">
       <span>{label}</span>
       <select value={value} onChange={(event) => onText(event.currentTarget.value)}>
-        {choices.map((choice) => (
+        {all.map((choice) => (
           <option key={choice.value} value={choice.value} selected={choice.value === value}>
             {choice.text}
           </option>

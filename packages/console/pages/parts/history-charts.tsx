@@ -5,11 +5,11 @@ import { bytes, short } from '../format.ts';
 import { useApi } from '../state/query.ts';
 import { changeQuery, route } from '../state/route.ts';
 import { Chart, type ChartProps } from './chart.tsx';
+import { DataScope } from './data-scope.tsx';
 import { Select } from './fields.tsx';
 import { seconds } from './lag.tsx';
 import { decimalSteps, timeSteps } from './line-chart.ts';
 import { brokersText } from './telemetry.tsx';
-import { Problem } from './texts.tsx';
 
 type Subject = 'topics' | 'groups' | 'brokers';
 type Definition = Omit<ChartProps<ChartPoint>, 'points' | 'empty'>;
@@ -56,10 +56,27 @@ const charts: Readonly<Record<Subject, readonly Definition[]>> = {
   brokers: [throughput, size('all replicas'), lag('groups it coordinates'), timeLag('slowest of them')],
 };
 
-export function HistoryCharts({ subject, name }: { subject: Subject; name: string }) {
+interface HistoryProps {
+  readonly subject: Subject;
+  readonly name: string;
+}
+
+export function HistoryCharts(props: HistoryProps) {
+  return (
+    <DataScope title="Failed to load the history">
+      <History {...props} />
+    </DataScope>
+  );
+}
+
+function History({ subject, name }: HistoryProps) {
   const [fittingRange, setFittingRange] = useState<string | null>(null);
   const range = route.value.query.get('range') ?? fittingRange ?? '6h';
-  const { data, error } = useApi<ChartHistory>([subject, name, 'history'], { query: { range }, everyMs: refreshMs });
+  const { data, status } = useApi<ChartHistory>([subject, name, 'history'], {
+    query: { range },
+    everyMs: refreshMs,
+    keepsPrevious: true,
+  });
   // Choose the default period once the data has loaded: 30 minutes if the whole history fits in it, and otherwise six hours. A
   // short history would be only a sliver of a six-hour chart.
   useLayoutEffect(() => {
@@ -75,7 +92,6 @@ export function HistoryCharts({ subject, name }: { subject: Subject; name: strin
         <h2>History</h2>
         <Select label="Period" value={range} choices={ranges} onText={(value) => changeQuery({ range: value })} />
       </header>
-      {error !== null && <Problem text={error} />}
       {incomplete.length > 0 && (
         <p class="note warn">
           The history of {brokersText(incomplete)} is missing for all or part of this period
@@ -85,7 +101,13 @@ export function HistoryCharts({ subject, name }: { subject: Subject; name: strin
       )}
       <div class="graphs">
         {charts[subject].map((chart) => (
-          <Chart key={chart.title} {...chart} points={data?.points ?? noPoints} spanMs={spansMs[range]} empty="No data yet." />
+          <Chart
+            key={chart.title}
+            {...chart}
+            points={data?.points ?? noPoints}
+            spanMs={spansMs[range]}
+            empty={data === null && status !== 'loading' ? 'Unknown.' : 'No data yet.'}
+          />
         ))}
       </div>
     </section>

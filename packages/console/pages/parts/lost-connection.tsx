@@ -1,7 +1,8 @@
 // The banner shown when the broker that serves this page is unreachable. The page keeps its last data and links to the other
 // brokers' consoles.
 import { duration } from '../format.ts';
-import { otherConsoles, thisPageAt } from '../state/failover.ts';
+import { openWithDraft } from '../state/draft.ts';
+import { hasUnfinishedWork, otherConsoles, thisPageAt } from '../state/failover.ts';
 import { lostSince, now } from '../state/live.ts';
 import { session } from '../state/session.ts';
 
@@ -26,11 +27,19 @@ export function LostConnection() {
           {others.map(({ id, url }, index) => (
             <span key={id}>
               {index > 0 && ' or '}
-              <a href={thisPageAt(url)}>broker {id}</a>
+              <a href={thisPageAt(url)} onClick={keepWork}>
+                broker {id}
+              </a>
             </span>
           ))}
         </p>
       )}
     </div>
   );
+}
+
+function keepWork(event: MouseEvent & { currentTarget: HTMLAnchorElement }): void {
+  if (!hasUnfinishedWork()) return;
+  event.preventDefault();
+  openWithDraft(event.currentTarget.href);
 }

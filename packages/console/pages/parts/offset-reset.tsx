@@ -1,14 +1,15 @@
 // The dialog for resetting a group's offsets. The user must preview the change for each partition before confirming it.
-import { useState } from 'preact/hooks';
 import type { GroupDetail, OffsetChange, OffsetReset, OffsetResetResult } from '../../src/contract.ts';
 import { count, plural, visibleLine } from '../format.ts';
-import { call, messageOf } from '../state/api.ts';
+import { call } from '../state/api.ts';
 import { clusterCommand, quoted } from '../state/command.ts';
-import { Dialog } from './dialog.tsx';
+import { useDraft } from '../state/draft.ts';
+import { usePreview } from '../state/preview.ts';
+import { Dialog, PreviewButton } from './dialog.tsx';
 import { Field, Select } from './fields.tsx';
 import { LiveEffects, useLiveChoice } from './live-reset.tsx';
 import { Table, type Column } from './table.tsx';
-import { Command, Problem } from './texts.tsx';
+import { Command } from './texts.tsx';
 
 const strategies = [
   { value: 'start', text: 'Earliest offset' },
@@ -23,17 +24,14 @@ interface ResetProps {
   readonly group: GroupDetail;
   readonly onClose: () => void;
   readonly onReset: (result: OffsetResetResult) => void;
-  readonly reload: () => void;
 }
 
-export function OffsetResetDialog({ group, onClose, onReset, reload }: ResetProps) {
-  const [strategy, setStrategy] = useState('start');
-  const [detail, setDetail] = useState('');
+export function OffsetResetDialog({ group, onClose, onReset }: ResetProps) {
+  const [strategy, setStrategy] = useDraft('reset.strategy', 'start');
+  const [detail, setDetail] = useDraft('reset.detail', '');
   const topics = [...new Set(group.offsets.map((one) => one.topic))];
-  const [chosenTopic, setTopic] = useState('');
-  const [partition, setPartition] = useState('');
-  const [preview, setPreview] = useState<(OffsetResetResult & { request: string }) | null>(null);
-  const [error, setError] = useState<string | null>(null);
+  const [chosenTopic, setTopic] = useDraft('reset.chosenTopic', '');
+  const [partition, setPartition] = useDraft('reset.partition', '');
   const live = useLiveChoice(group);
   const to = targetOf(strategy, detail);
   // The topic whose partitions the dialog offers. If the group has only one topic, the user need not choose it first.
@@ -46,28 +44,10 @@ export function OffsetResetDialog({ group, onClose, onReset, reload }: ResetProp
     ...(topic !== '' && { topic }),
     ...(partition !== '' && { partitions: [Number(partition)] }),
   };
-  const request = JSON.stringify(target);
-  // Use the preview only if it was made for the current input, which may have changed while the preview was loading.
-  const changes = preview?.request === request ? preview.changes : null;
   const send = (body: object, dryRun: boolean) =>
     call<OffsetResetResult>(['groups', group.id, 'offsets'], { method: 'POST', body, query: { dryRun } });
-  /** Wraps a setter so that any change discards the preview. Only a previewed reset can be confirmed. */
-  function change(setter: (text: string) => void) {
-    return (text: string) => {
-      setter(text);
-      setPreview(null);
-      setError(null);
-    };
-  }
-  async function loadPreview(): Promise<void> {
-    try {
-      setError(null);
-      setPreview({ request, ...(await send(target, true)) });
-    } catch (failure) {
-      setPreview(null);
-      setError(messageOf(failure));
-    }
-  }
+  const preview = usePreview(target, (body) => send(body, true));
+  const changes = preview.result?.changes ?? null;
   return (
     <Dialog
       title={`Reset offsets of ${visibleLine(group.id)}`}
@@ -76,44 +56,45 @@ export function OffsetResetDialog({ group, onClose, onReset, reload }: ResetProp
       isReady={changes !== null && changes.length > 0}
       onClose={onClose}
       onConfirm={() =>
-        send({ ...live.fields, offsets: offsetsOf(changes ?? []), topicIds: preview?.topicIds }, false)
-          .then(onReset)
-          .finally(reload)
+        send({ ...live.fields, offsets: offsetsOf(changes ?? []), topicIds: preview.result?.topicIds }, false).then(onReset)
       }
     >
       <div class="pair">
-        <Select label="Reset to" value={strategy} choices={strategies} onText={change(setStrategy)} />
-        <Detail way={strategy} value={detail} onText={change(setDetail)} />
+        <Select
+          label="Reset to"
+          value={strategy}
+          choices={strategies}
+          onText={(next) => {
+            setStrategy(next);
+            setDetail('');
+          }}
+        />
+        <Detail way={strategy} value={detail} onText={setDetail} />
       </div>
       <div class="pair">
         <Select
           label="Topic"
           value={chosenTopic}
           choices={[{ value: '', text: `All (${topics.length})` }, ...topics.map((name) => ({ value: name, text: name }))]}
-          onText={change((name) => {
+          onText={(name) => {
             setTopic(name);
             setPartition('');
-          })}
+          }}
         />
         {partitions.length > 0 && (
           <Select
             label="Partition"
             value={partition}
             choices={[{ value: '', text: 'All' }, ...partitions.map((value) => ({ value, text: value }))]}
-            onText={change(setPartition)}
+            onText={setPartition}
           />
         )}
       </div>
       {live.controls}
-      <p>
-        <button type="button" class={changes === null ? 'primary' : ''} disabled={to === null} onClick={() => void loadPreview()}>
-          Preview
-        </button>
-      </p>
-      {error !== null && <Problem text={error} />}
+      <PreviewButton preview={preview} isReady={to !== null} />
       {changes !== null && <Preview changes={changes} />}
-      {changes !== null && <LiveEffects report={preview?.live} />}
-      {changes !== null && preview?.live === undefined && <UndoOffer groupId={group.id} changes={changes} />}
+      {changes !== null && <LiveEffects report={preview.result?.live} />}
+      {changes !== null && preview.result?.live === undefined && <UndoOffer groupId={group.id} changes={changes} />}
     </Dialog>
   );
 }

@@ -1,10 +1,11 @@
 // A backup's restore points, each with the command that restores it.
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import type { RestorePoint, RestorePoints as RestorePointsData } from '../../src/contract.ts';
 import { bytes, count, exactTime } from '../format.ts';
 import { clusterCommand, localCommand, quoted } from '../state/command.ts';
 import { useApi } from '../state/query.ts';
-import { Field } from './fields.tsx';
+import { changeQuery, route } from '../state/route.ts';
+import { QueryField, QueryTime, timeOf } from './query-fields.tsx';
 import { Table, type Column } from './table.tsx';
 import { Badge, Command } from './texts.tsx';
 
@@ -15,27 +16,26 @@ interface PointsProps {
 }
 
 export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
-  const [time, setTime] = useState('');
-  const [typedTopic, setTopic] = useState('');
-  const [before, setBefore] = useState<number | null>(null);
+  const { query } = route.value;
+  const time = timeOf(query.get('until'));
+  const before = query.get('before') ?? null;
   // The time input has a resolution of one second. Add 999 ms to include every restore point within the chosen second.
-  const at = before === null && Number.isFinite(Date.parse(time)) ? Date.parse(time) + 999 : null;
-  const { data, error, reload } = useApi<RestorePointsData>(['backup', 'points'], { query: { at, before } });
+  const at = before === null && Number.isFinite(time) ? time + 999 : null;
+  const { data, reload } = useApi<RestorePointsData>(['backup', 'points'], { query: { at, before }, everyMs: null });
   // Reload for a new restore point only while the list is empty. If rows shifted under the pointer, the user could copy the
   // restore command of the wrong point.
   const hasRows = (data?.points.length ?? 0) > 0;
   useEffect(() => {
     if (!hasRows && newestPoint !== null) reload();
   }, [newestPoint]);
-  const topic = typedTopic.trim();
+  const topic = query.get('topic')?.trim() ?? '';
   function commandOf(point: number): string {
     const restore = `restore --from ${quoted(store)} --backup ${quoted(backupId)} --point ${point} -c server.properties`;
     if (topic === '') return localCommand(restore);
     return clusterCommand(`${restore} ${quoted(`--topic=${topic}`)} ${quoted(`--as=${topic}-restored`)}`);
   }
   function showNewest(): void {
-    setTime('');
-    setBefore(null);
+    changeQuery({ until: null, before: null });
     reload();
   }
   const commandColumn: Column<RestorePoint> = {
@@ -47,16 +47,8 @@ export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
     <section class="restore-points" aria-label="Restore points">
       <h2>Restore points</h2>
       <div class="pair">
-        <Field
-          label="Up to"
-          type="datetime-local"
-          value={time}
-          onText={(text) => {
-            setTime(text);
-            setBefore(null);
-          }}
-        />
-        <Field label="Restore only this topic" value={typedTopic} onText={setTopic} placeholder="The whole cluster" />
+        <QueryTime label="Up to" name="until" alsoSets={{ before: null }} />
+        <QueryField label="Restore only this topic" name="topic" type="text" placeholder="The whole cluster" />
       </div>
       <p class="quiet">
         {topic === ''
@@ -71,13 +63,16 @@ export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
         rows={data?.points ?? null}
         keyOf={({ point }) => point}
         empty={at === null ? 'There are no restore points.' : 'There is no restore point up to this time.'}
-        error={error}
       />
       <nav class="paging" aria-label="Pages">
         <button type="button" disabled={hasRows && data?.points[0]?.point === newestPoint} onClick={showNewest}>
           Newest
         </button>
-        <button type="button" disabled={(data?.next ?? null) === null} onClick={() => setBefore(data?.next ?? null)}>
+        <button
+          type="button"
+          disabled={(data?.next ?? null) === null}
+          onClick={() => changeQuery({ before: data?.next ?? null })}
+        >
           Older
         </button>
       </nav>

@@ -52,6 +52,7 @@ export function CopyDialog({ selection: { topic, partition, records }, onDone, o
     <Dialog
       title={`Copy offset ${offset} of ${visibleLine(topic)}-${partition}`}
       action="Copy"
+      unknownOutcome="The record may have been copied."
       isReady={to !== '' && to !== topic}
       onConfirm={copy}
       onClose={onClose}
@@ -94,6 +95,7 @@ export function SkipDialog({ selection, group, onDone, onClose }: DialogProps & 
       action={`${copyTo === '' ? 'Skip' : 'Copy and skip'} ${plural(records.length, 'record')}`}
       isDangerous
       isReady={!choice.isBlocked}
+      unknownOutcome="The records may have been skipped."
       onConfirm={skip}
       onClose={onClose}
     >

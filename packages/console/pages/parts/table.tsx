@@ -3,8 +3,9 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { count } from '../format.ts';
+import { useHasFailure } from '../state/data-scope.ts';
 import { changeQuery, route } from '../state/route.ts';
-import { Empty, Problem } from './texts.tsx';
+import { Empty } from './texts.tsx';
 
 export interface Column<Row> {
   readonly id: string;
@@ -21,7 +22,6 @@ export interface TableProps<Row> {
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[] | null;
   readonly keyOf: (row: Row) => string | number;
-  readonly error?: string | null;
   readonly empty?: ComponentChildren;
   /** More rows than this are split into pages. To return to the first page, change the table's `key`. */
   readonly maxRows?: number | undefined;
@@ -31,16 +31,15 @@ export interface TableProps<Row> {
 /** On a phone, a table with more columns shows each row as a block of labeled values. */
 const maxPhoneColumns = 3;
 
-export function Table<Row>({ label, columns, rows, keyOf, error = null, empty, sort, maxRows = 100 }: TableProps<Row>) {
+export function Table<Row>({ label, columns, rows, keyOf, empty, sort, maxRows = 100 }: TableProps<Row>) {
   const [page, setPage] = useState(0);
-  if (rows === null) return error === null ? <Skeleton /> : <Problem text={error} />;
+  if (rows === null) return <Skeleton />;
   if (rows.length === 0) return <Empty>{empty ?? 'Nothing here.'}</Empty>;
   // A refresh may have removed the rows of the chosen page.
   const offset = Math.min(page, Math.ceil(rows.length / maxRows) - 1) * maxRows;
   const major = columns.filter(({ isMinor }) => isMinor !== true);
   return (
     <>
-      {error !== null && <Problem text={error} />}
       <div class="table-frame" role="region" aria-label={label} tabIndex={0}>
         <table aria-label={label} class={major.length > maxPhoneColumns ? 'stacked' : undefined}>
           <thead>
@@ -98,7 +97,8 @@ function classOf<Row>({ title, isNumber, isMinor }: Column<Row>): string {
   return `${isNumber === true || title === '' ? 'number' : ''}${isMinor === true ? ' minor' : ''}`;
 }
 
-function Skeleton() {
+export function Skeleton() {
+  if (useHasFailure()) return null;
   return (
     <div class="skeleton" role="status" aria-label="Loading">
       {[0, 1, 2, 3, 4, 5].map((row) => (

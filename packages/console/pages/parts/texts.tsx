@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { ago, exactTime, visibleLine } from '../format.ts';
+import { useHasFailure } from '../state/data-scope.ts';
 import { now } from '../state/live.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'quiet' | 'accent';
@@ -27,8 +28,9 @@ export function Prose({ text }: { text: string }) {
   return <span>{parts.map((part, i) => (i % 2 === 0 ? part : <code key={i}>{part}</code>))}</span>;
 }
 
+/** Says that there is nothing to show, unless a request has failed and that is unknown. */
 export function Empty({ children }: { children: ComponentChildren }) {
-  return <div class="empty">{children}</div>;
+  return useHasFailure() ? null : <div class="empty">{children}</div>;
 }
 
 /** `12 s ago`, with the exact time on hover. */

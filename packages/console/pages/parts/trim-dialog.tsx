@@ -3,14 +3,14 @@ import { useState } from 'preact/hooks';
 import type { TrimmedPartition, TrimRequest } from '../../src/contract.ts';
 import { count, plural, visibleLine } from '../format.ts';
 import { call } from '../state/api.ts';
-import { Dialog, useAction } from './dialog.tsx';
+import { useDraft } from '../state/draft.ts';
+import { usePreview } from '../state/preview.ts';
+import { Dialog, PreviewButton } from './dialog.tsx';
 import { Field, Select } from './fields.tsx';
 import { Table, type Column } from './table.tsx';
-import { Problem } from './texts.tsx';
 
 interface TrimProps {
   readonly topic: string;
-  readonly reload: () => void;
 }
 
 interface TrimResult {
@@ -20,7 +20,7 @@ interface TrimResult {
 }
 
 export function TrimTopic(props: TrimProps) {
-  const [isOpen, setIsOpen] = useState(false);
+  const [isOpen, setIsOpen] = useDraft('trim.isOpen', false);
   return (
     <>
       <button type="button" class="danger-quiet" onClick={() => setIsOpen(true)}>
@@ -44,24 +44,21 @@ const columns: readonly Column<TrimmedPartition>[] = [
   { id: 'deleted', title: 'Deleted', isNumber: true, cell: (row) => count(deletedIn(row)) },
 ];
 
-function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => void }) {
-  const [boundary, setBoundary] = useState('age');
-  const [detail, setDetail] = useState('');
-  const [partition, setPartition] = useState('');
+function TrimDialog({ topic, onClose }: TrimProps & { onClose: () => void }) {
+  const [boundary, setBoundary] = useDraft('trim.boundary', 'age');
+  const [detail, setDetail] = useDraft('trim.detail', '');
+  const [partition, setPartition] = useDraft('trim.partition', '');
   const [typed, setTyped] = useState('');
-  const [preview, setPreview] = useState<(TrimResult & { request: string }) | null>(null);
-  const { run, isBusy, error } = useAction();
   const before = beforeOf(boundary, detail.trim());
   const body: TrimRequest = { name: topic, before: before ?? '', ...(partition !== '' && { partitions: [Number(partition)] }) };
-  const request = JSON.stringify(body);
-  // A preview is valid only for the input that it was made for.
-  const rows = preview?.request === request ? preview.partitions : null;
-  const total = rows?.reduce((sum, row) => sum + deletedIn(row), 0) ?? 0;
   const send = (sent: object, dryRun: boolean) =>
     call<TrimResult>(['topics', topic, 'trim'], { method: 'POST', body: sent, query: { dryRun } });
+  const preview = usePreview(body, (sent) => send(sent, true));
+  const rows = preview.result?.partitions ?? null;
+  const total = rows?.reduce((sum, row) => sum + deletedIn(row), 0) ?? 0;
   function deletePreviewed(): Promise<unknown> {
     const offsets = (rows ?? []).filter((row) => deletedIn(row) > 0).map((row) => [row.partition, row.newStartOffset] as const);
-    return send({ name: topic, topicId: preview?.topicId, offsets: Object.fromEntries(offsets) }, false).finally(reload);
+    return send({ name: topic, topicId: preview.result?.topicId, offsets: Object.fromEntries(offsets) }, false);
   }
   return (
     <Dialog
@@ -87,17 +84,7 @@ function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => voi
         {boundary === 'offset' && <Field label="Offset" inputMode="numeric" value={detail} onText={setDetail} />}
       </div>
       <Field label="Partition" inputMode="numeric" value={partition} onText={setPartition} placeholder="all" />
-      <p>
-        <button
-          type="button"
-          class={rows === null ? 'primary' : ''}
-          disabled={before === null || !/^\d*$/.test(partition) || isBusy}
-          onClick={() => void run(async () => setPreview({ request, ...(await send(body, true)) }))}
-        >
-          Preview
-        </button>
-      </p>
-      {error !== null && <Problem text={error} />}
+      <PreviewButton preview={preview} isReady={before !== null && /^\d*$/.test(partition)} />
       {rows !== null && (
         <div class="preview">
           <Table
@@ -109,7 +96,7 @@ function TrimDialog({ topic, reload, onClose }: TrimProps & { onClose: () => voi
           />
         </div>
       )}
-      {rows !== null && preview?.hasDelay === true && (
+      {rows !== null && preview.result?.hasDelay === true && (
         <p class="note">This topic has a delivery delay. Records that are not due yet are hidden, and are not deleted.</p>
       )}
       {total > 0 && (

@@ -3,6 +3,9 @@
  * same page on the first broker that responds. Other users get links, and must log in again.
  */
 import { effect } from '@preact/signals';
+import { notice } from './action.ts';
+import { runningActions } from './api.ts';
+import { hasDraft } from './draft.ts';
 import { lostSince, now, overview } from './live.ts';
 import { session } from './session.ts';
 
@@ -32,35 +35,34 @@ export function enableConsoleFailover(): void {
     const since = lostSince.value;
     if (since === null || now.value - since < redirectDelayMs || isProbing || session.value?.isKnownEverywhere !== true) return;
     isProbing = true;
-    void firstReachableConsole().then((url) => {
+    void failoverTarget().then((url) => {
       isProbing = false;
-      if (url !== null && lostSince.value !== null && !document.hidden && !hasUnsavedInput()) location.assign(thisPageAt(url));
+      if (url !== null && lostSince.value !== null && !document.hidden && !hasUnfinishedWork()) location.assign(thisPageAt(url));
     });
   });
 }
 
-async function firstReachableConsole(): Promise<string | null> {
+/** Returns the first other console that responds, or null if there is none or this page's broker responds too. */
+async function failoverTarget(): Promise<string | null> {
   for (const { url } of otherConsoles()) {
-    // A no-cors request reveals only whether the server responds, which is all that is needed.
-    const options: RequestInit = {
-      mode: 'no-cors',
-      credentials: 'omit',
-      cache: 'no-store',
-      signal: AbortSignal.timeout(probeTimeoutMs),
-    };
-    const isThere = await fetch(new URL('favicon.svg', url), options).then(
-      () => true,
-      () => false,
-    );
-    if (isThere) return url;
+    // This broker is checked last. If the browser's own network was down, as after a sleep, it is known to be back by then.
+    if (await responds(url)) return (await responds(document.baseURI, 'same-origin')) ? null : url;
   }
   return null;
 }
 
-/** Whether a dialog is open or a field holds input that a redirect would discard. */
-function hasUnsavedInput(): boolean {
-  const fields = document.querySelectorAll<HTMLInputElement | HTMLTextAreaElement>('textarea, input:not([type=search])');
-  return (
-    document.querySelector('dialog[open]') !== null || [...fields].some(({ type, value }) => type !== 'checkbox' && value !== '')
+/** A no-cors request reveals only whether a server responds. From this page's origin, a proxy's error is visible too. */
+function responds(url: string, mode: RequestMode = 'no-cors'): Promise<boolean> {
+  const credentials = mode === 'no-cors' ? 'omit' : 'same-origin';
+  const options: RequestInit = { mode, credentials, cache: 'no-store', signal: AbortSignal.timeout(probeTimeoutMs) };
+  return fetch(new URL('favicon.svg', url), options).then(
+    ({ ok }) => ok || mode === 'no-cors',
+    () => false,
   );
+}
+
+/** Whether leaving the page would discard input, or the outcome of an action. */
+export function hasUnfinishedWork(): boolean {
+  const hasError = notice.value?.tone === 'bad';
+  return hasDraft() || hasError || runningActions.count > 0 || document.querySelector('dialog[open]') !== null;
 }

@@ -1,11 +1,12 @@
 /**
  * Live cluster state, received over one event stream that all pages share. The stream is closed while the tab is hidden. If the
- * connection is lost, the last state stays on screen and the stream reconnects with backoff.
+ * connection is lost, the last state stays on screen and the stream reconnects with backoff. A broker that hangs
+ * closes no connection, so a watchdog checks that it still responds.
  */
-import { effect, signal } from '@preact/signals';
+import { batch, signal } from '@preact/signals';
 import type { History, HistoryPoint, Overview, TimelineEvent } from '../../src/contract.ts';
-import { apiUrl, call } from './api.ts';
-import { can, isLoginMissing, loadSession, session } from './session.ts';
+import { abandonRequests, apiUrl, call, runningActions, silence } from './api.ts';
+import { can, isLoginMissing, loadSession, session, viewer } from './session.ts';
 
 export const overview = signal<Overview | null>(null);
 /** Newest first. */
@@ -22,24 +23,32 @@ const historyMs = 15 * 60_000;
 const timelineLength = 500;
 const firstRetryMs = 400;
 const longestRetryMs = 4000;
+/** How often the session is reloaded, which shows that the broker responds, and picks up a change of user or permissions. */
+const probeIntervalSeconds = 3;
+const maxSilentSeconds = 8;
+/** A stream without events for this long is reopened. Its connection may have died unnoticed while the computer slept. */
+const maxStreamIdleSeconds = 10;
 
 let stream: EventSource | null = null;
 let retryTimer: ReturnType<typeof setTimeout> | undefined;
 let retryMs = firstRetryMs;
+let streamIdleSeconds = 0;
+let secondsSinceProbe = 0;
+let isProbing = false;
 
 /** Keeps the event stream open whenever the page is visible and the user is logged in. */
 export function followCluster(): void {
   document.addEventListener('visibilitychange', onVisibility);
   keepTime();
-  let principal: string | null | undefined;
-  effect(() => {
-    const next = isLoginMissing() ? null : session.value?.principal;
-    if (next === principal) return;
-    principal = next;
+  viewer.subscribe(() => {
     close();
-    if (next !== null) connect();
+    batch(() => {
+      overview.value = null;
+      timeline.value = [];
+      historyPoints.value = [];
+    });
+    if (!isLoginMissing()) connect();
   });
-  connect();
 }
 
 let clock: ReturnType<typeof setInterval> | undefined;
@@ -50,17 +59,46 @@ function keepTime(): void {
   now.value = Date.now();
   clock = setInterval(() => {
     now.value = Date.now();
+    watchBroker();
   }, 1000);
 }
 
+/**
+ * Runs once per second. It counts ticks instead of reading the clock, so that the time that the computer slept is not silence.
+ * Any response ends a silence, so a slow search does not make the broker look down.
+ */
+function watchBroker(): void {
+  if (isLoginMissing() && runningActions.count === 0) {
+    silence.seconds = 0;
+    return;
+  }
+  if (++silence.seconds >= maxSilentSeconds) {
+    silence.seconds = 0;
+    abandonRequests();
+    close();
+    retryLater();
+  }
+  if (stream === null) return;
+  if (++streamIdleSeconds >= maxStreamIdleSeconds && can('describeCluster')) connect();
+  if (++secondsSinceProbe < probeIntervalSeconds || isProbing) return;
+  secondsSinceProbe = 0;
+  isProbing = true;
+  // A failed probe needs no handling, because it leaves the silence unbroken.
+  void loadSession()
+    .catch(() => undefined)
+    .finally(() => (isProbing = false));
+}
+
 function onVisibility(): void {
+  silence.seconds = 0;
   keepTime();
   if (document.hidden) close();
   else if (stream === null && !isLoginMissing()) connect();
 }
 
 function connect(): void {
-  clearTimeout(retryTimer);
+  close();
+  streamIdleSeconds = 0;
   if (session.value === null) {
     loadSession().catch(retryLater);
     return;
@@ -84,6 +122,8 @@ function connect(): void {
 function on<Data>(source: EventSource, type: string, handler: (data: Data) => void): void {
   source.addEventListener(type, (event: MessageEvent<string>) => {
     lostSince.value = null;
+    silence.seconds = 0;
+    streamIdleSeconds = 0;
     handler(JSON.parse(event.data) as Data);
   });
 }

@@ -2,7 +2,7 @@
  * Client-side routing by URL fragment, such as `#/topics/orders/messages?from=start`. The fragment never reaches the server, so
  * the console works under any proxy path and links can be shared.
  */
-import { signal } from '@preact/signals';
+import { batch, signal } from '@preact/signals';
 
 export interface Route {
   /** The decoded, non-empty path segments, such as `['topics', 'orders']`. */
@@ -12,8 +12,14 @@ export interface Route {
 
 export const route = signal<Route>(routeOf(location.hash));
 
+/** Incremented by a link, the back button or a pasted URL, but not by `changeQuery`. */
+export const navigations = signal(0);
+
 addEventListener('hashchange', () => {
-  route.value = routeOf(location.hash);
+  batch(() => {
+    route.value = routeOf(location.hash);
+    navigations.value++;
+  });
 });
 
 export function routeOf(hash: string): Route {

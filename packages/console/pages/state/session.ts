@@ -1,29 +1,47 @@
 /**
  * The current user and their permissions. Pages call `can` to hide actions that are not allowed.
  */
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import type { Login, Session, SignOnRedirect } from '../../src/contract.ts';
 import { call, onLoginRequired } from './api.ts';
 
 /** Null until the broker's first response. */
 export const session = signal<Session | null>(null);
 
+/** Identifies whose data the console holds. All data is dropped when this changes. Null until the user is known. */
+export const viewer = computed(() => {
+  const current = session.value;
+  if (current === null || isLoginMissing()) return null;
+  return JSON.stringify([current.clusterId, current.principal, current.rights.describeCluster]);
+});
+
+/** Counts logins and logouts, so that the response to an earlier request cannot undo one. */
+let userChanges = 0;
+
 export async function loadSession(): Promise<void> {
-  session.value = await call<Session>(['session']);
+  const before = userChanges;
+  const next = await call<Session>(['session']);
+  if (before === userChanges && JSON.stringify(next) !== JSON.stringify(session.value)) session.value = next;
 }
 
 export async function logIn(login: Login): Promise<void> {
-  session.value = await call<Session>(['session'], { method: 'POST', body: login });
+  const next = await call<Session>(['session'], { method: 'POST', body: login, isHarmless: true });
+  userChanges++;
+  session.value = next;
 }
 
 /** Sends the browser to the identity provider, which returns it to the given page. */
 export async function signOn(page: string): Promise<void> {
-  location.assign((await call<SignOnRedirect>(['session', 'oidc'], { method: 'POST', body: { page } })).url);
+  const { url } = await call<SignOnRedirect>(['session', 'oidc'], { method: 'POST', body: { page }, isHarmless: true });
+  location.assign(url);
 }
 
 export async function logOut(): Promise<void> {
-  await call(['session'], { method: 'DELETE' });
-  await loadSession();
+  const next = await call<Session>(['session'], { method: 'DELETE' });
+  userChanges++;
+  session.value = next;
+  // The URL may hold a search, which the next user must not see.
+  location.replace('#/');
 }
 
 export function isLoginMissing(): boolean {

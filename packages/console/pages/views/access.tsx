@@ -6,11 +6,12 @@ import { bytes, count, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Tabs } from '../parts/fields.tsx';
 import { ChangePassword } from '../parts/password-dialog.tsx';
-import { Table, type Column } from '../parts/table.tsx';
+import { Search, Table, type Column } from '../parts/table.tsx';
 import { Badge, Empty, Name, Prose } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
-import { linkTo } from '../state/route.ts';
+import { linkTo, route } from '../state/route.ts';
 import { can } from '../state/session.ts';
 
 const tabs = [
@@ -41,15 +42,24 @@ interface ListProps<Row> {
   readonly actionsOf?: (row: Row) => preact.ComponentChild;
   readonly add: string;
   readonly empty: string;
-  readonly dialog: (props: { onClose: () => void; reload: () => void }) => preact.ComponentChild;
+  readonly dialog: (props: { onClose: () => void }) => preact.ComponentChild;
+}
+
+type ListData<Row> = { readonly [Kind in ListProps<Row>['kind']]?: readonly Row[] } & {
+  readonly warning?: string;
+  readonly hasNoAuthorizer?: true;
+};
+
+function withoutAuthorizer({ message }: Error): { hasNoAuthorizer: true } | null {
+  return /no authorizer/i.test(message) ? { hasNoAuthorizer: true } : null;
 }
 
 /** The list shared by ACLs, users and quotas, which differ only in their columns and dialog. */
 function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog }: ListProps<Row>) {
-  const { data, error, reload } = useApi<Readonly<Record<string, readonly Row[]>> & { readonly warning?: string }>([kind]);
-  const [search, setSearch] = useState('');
+  const { data } = useApi<ListData<Row>>([kind], { recover: withoutAuthorizer });
+  const search = route.value.query.get('search') ?? '';
   const [removed, setRemoved] = useState<Row | null>(null);
-  const [isAdding, setIsAdding] = useState(false);
+  const [isAdding, setIsAdding] = useDraft('access.isAdding', false);
   const searchText = search.toLowerCase();
   const rows = data?.[kind]?.filter((row) => keyOf(row).toLowerCase().includes(searchText)) ?? null;
   const mayAlter = can('alterCluster');
@@ -65,16 +75,13 @@ function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog
       </div>
     ),
   };
+  if (data?.hasNoAuthorizer === true) {
+    return <Empty>No authorizer is configured, so all operations are allowed. Set authorizer.class.name to enable ACLs.</Empty>;
+  }
   return (
     <>
       <div class="toolbar">
-        <input
-          type="search"
-          aria-label="Search"
-          placeholder="Search"
-          value={search}
-          onInput={(event) => setSearch(event.currentTarget.value)}
-        />
+        <Search label="Search" />
         {mayAlter && (
           <button type="button" class="primary" onClick={() => setIsAdding(true)}>
             {add}
@@ -92,20 +99,16 @@ function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog
         columns={mayAlter ? [...columns, remove] : columns}
         rows={rows}
         keyOf={keyOf}
-        error={error}
         empty={search === '' ? empty : 'Nothing matches.'}
       />
-      {isAdding && dialog({ onClose: () => setIsAdding(false), reload })}
+      {isAdding && dialog({ onClose: () => setIsAdding(false) })}
       {removed !== null && (
         <Dialog
           title="Remove this entry?"
           action="Remove"
           isDangerous
           onClose={() => setRemoved(null)}
-          onConfirm={async () => {
-            await call([kind], { method: 'DELETE', body: bodyOf(removed) });
-            reload();
-          }}
+          onConfirm={() => call([kind], { method: 'DELETE', body: bodyOf(removed) })}
         >
           <p>
             <Name text={keyOf(removed)} />
@@ -122,10 +125,6 @@ function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog
 }
 
 function Acls() {
-  const { error } = useApi<unknown>(['acls']);
-  if (error !== null && /no authorizer/i.test(error)) {
-    return <Empty>No authorizer is configured, so all operations are allowed. Set authorizer.class.name to enable ACLs.</Empty>;
-  }
   return (
     <List<AclRow>
       kind="acls"

@@ -1,7 +1,7 @@
 // The Audit trail page, and the same search for one topic. The filters are stored in the URL, so that a search can be shared.
 import { useState } from 'preact/hooks';
 import type { AuditPage, AuditRow } from '../../src/contract.ts';
-import { count, localTime, zoneAt, plural, visibleLine } from '../format.ts';
+import { count, inputTime, localTime, plural, visibleLine, zoneAt } from '../format.ts';
 import { Field, Select } from '../parts/fields.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Badge, Empty, Name, type Tone } from '../parts/texts.tsx';
@@ -62,8 +62,9 @@ export function Audit() {
 export function AuditSearch({ resource }: { resource?: string }) {
   const { path, query } = route.value;
   const filters = Object.fromEntries(query);
-  const { data, error, isLoading, reload } = useApi<AuditPage>(['audit'], {
+  const { data, status, reload } = useApi<AuditPage>(['audit'], {
     query: { ...filters, resource: resource ?? query.get('resource') },
+    everyMs: null,
   });
   if (data?.isEnabled === false) {
     return (
@@ -87,12 +88,11 @@ export function AuditSearch({ resource }: { resource?: string }) {
       {query.get('user')?.startsWith('sub:') === true && (
         <p class="note">A search by subject omits what was done with delegation tokens. To include that, search for the user.</p>
       )}
-      <div class="audit" aria-busy={isLoading}>
+      <div class="audit" aria-busy={status === 'loading'}>
         <Table
           label="Audit events"
           columns={columns}
-          rows={error === null ? (data?.events ?? null) : null}
-          error={error}
+          rows={data?.events ?? null}
           keyOf={({ incarnationId, sequence }) => `${incarnationId} ${sequence}`}
           empty={data?.next === null ? 'No event matches.' : 'No match so far. Choose Older to continue the search.'}
         />
@@ -113,17 +113,11 @@ export function AuditSearch({ resource }: { resource?: string }) {
 
 function Filters({ hasResource, onSearch }: { hasResource: boolean; onSearch: () => void }) {
   const { query } = route.value;
-  const inputTime = (name: string): string =>
-    query.has(name)
-      ? localTime(Number(query.get(name)))
-          .slice(0, 19)
-          .replace(' ', 'T')
-      : '';
   const [user, setUser] = useState(query.get('user') ?? '');
   const [resource, setResource] = useState(query.get('resource') ?? '');
   const [outcome, setOutcome] = useState(query.get('outcome') ?? '');
-  const [since, setSince] = useState(inputTime('since'));
-  const [until, setUntil] = useState(inputTime('until'));
+  const [since, setSince] = useState(inputTime(Number(query.get('since'))));
+  const [until, setUntil] = useState(inputTime(Number(query.get('until'))));
   const search = (event: Event): void => {
     event.preventDefault();
     // The time inputs have no milliseconds. Add 999 ms to `until`, so that the search includes all of its last second.

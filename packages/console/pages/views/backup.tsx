@@ -1,21 +1,23 @@
 // The Backup page: the age of the newest restore point, the backup's problems, and the list of points.
 import type { Backup as BackupData } from '../../src/contract.ts';
 import { bytes, count, duration, exactTime, plural, visibleLine } from '../format.ts';
+import { DataScope } from '../parts/data-scope.tsx';
 import { Metric } from '../parts/metric.tsx';
 import { RestorePoints } from '../parts/restore-points.tsx';
+import { Skeleton } from '../parts/table.tsx';
 import { Empty, Problem } from '../parts/texts.tsx';
 import { useApi } from '../state/query.ts';
 
 const refreshMs = 2000;
 
 export function Backup() {
-  const { data, error } = useApi<BackupData>(['backup'], { everyMs: refreshMs });
+  const { data } = useApi<BackupData>(['backup'], { everyMs: refreshMs });
   return (
     <>
       <header class="head">
         <h1>Backup</h1>
       </header>
-      {error !== null && <Problem text={error} />}
+      {data === null && <Skeleton />}
       {data?.isEnabled === false && data.problems.length === 0 && (
         <Empty>Backup is off. Set jackdaw.backup.enable=true on every broker to enable it.</Empty>
       )}
@@ -24,7 +26,9 @@ export function Backup() {
         <Problem key={problem} text={visibleLine(problem)} />
       ))}
       {data?.isEnabled === true && data.store !== null && data.backupId !== null && (
-        <RestorePoints store={data.store} backupId={data.backupId} newestPoint={data.newestPoint?.point ?? null} />
+        <DataScope>
+          <RestorePoints store={data.store} backupId={data.backupId} newestPoint={data.newestPoint?.point ?? null} />
+        </DataScope>
       )}
     </>
   );

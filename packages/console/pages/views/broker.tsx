@@ -4,17 +4,19 @@ import type { BrokerRow } from '../../src/contract.ts';
 import { bytes, count, duration, plural, visibleLine } from '../format.ts';
 import { Disk, Fault, State } from '../parts/broker-table.tsx';
 import { ConfigTable } from '../parts/config-table.tsx';
+import { DataScope } from '../parts/data-scope.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
 import { Metric } from '../parts/metric.tsx';
 import { Badge, Empty, When } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
-import { overview } from '../state/live.ts';
 import { linkTo } from '../state/route.ts';
 import { can } from '../state/session.ts';
+import { useBrokers } from './brokers.tsx';
 
 export function Broker({ id }: { id: string }) {
-  const broker = overview.value?.brokers.find((one) => String(one.id) === id);
+  const brokers = useBrokers();
+  const broker = brokers?.find((one) => String(one.id) === id);
   return (
     <>
       <header class="head">
@@ -36,13 +38,15 @@ export function Broker({ id }: { id: string }) {
         {broker !== undefined && can('alterCluster') && <Drain broker={broker} />}
       </header>
       {broker !== undefined && <Fault row={broker} />}
-      {broker === undefined && overview.value !== null && <Empty>The cluster has no broker {visibleLine(id)}.</Empty>}
+      {broker === undefined && brokers !== null && <Empty>The cluster has no broker {visibleLine(id)}.</Empty>}
       {broker !== undefined && <Load broker={broker} />}
       {broker !== undefined && <HistoryCharts subject="brokers" name={id} />}
       {broker !== undefined && can('describeConfigs') && (
         <>
           <h2>Configuration</h2>
-          <ConfigTable path={['brokers', id, 'config']} mayChange={can('alterConfigs')} />
+          <DataScope>
+            <ConfigTable path={['brokers', id, 'config']} mayChange={can('alterConfigs')} />
+          </DataScope>
         </>
       )}
     </>

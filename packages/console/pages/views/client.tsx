@@ -1,7 +1,7 @@
 // The page for one client: each of its instances, with the metrics of the last push.
 import type { ClientDetails, ClientInstanceDetail } from '../../src/contract.ts';
 import { duration, plural, visibleLine } from '../format.ts';
-import { Table, type Column } from '../parts/table.tsx';
+import { Skeleton, Table, type Column } from '../parts/table.tsx';
 import {
   brokersText,
   CoverageNotes,
@@ -35,7 +35,7 @@ const columns: readonly Column<Series>[] = [
 
 export function Client() {
   const query = Object.fromEntries(route.value.query);
-  const { data, error } = useApi<ClientDetails>(['clients', 'metrics'], { query, everyMs: refreshMs });
+  const { data } = useApi<ClientDetails>(['clients', 'metrics'], { query, everyMs: refreshMs });
   return (
     <>
       <header class="head">
@@ -43,7 +43,7 @@ export function Client() {
           <a href={linkTo(['clients'])}>Clients</a> <span class="quiet">/</span> <Name text={query['clientId'] ?? ''} />
         </h1>
       </header>
-      {error !== null && <Problem text={error} />}
+      {data === null && <Skeleton />}
       {data !== null && <CoverageNotes coverage={data} />}
       {data?.clients.length === 0 && <Empty>No connection of this client was found.</Empty>}
       {data?.clients.map((client) => (

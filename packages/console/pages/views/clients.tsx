@@ -44,7 +44,7 @@ const columns: readonly Column<ClientRow>[] = [
 
 export function Clients() {
   const { query, sort, offset, search } = useListQuery('name');
-  const { data, error } = useApi<ClientPage>(['clients'], { query, everyMs: refreshMs });
+  const { data } = useApi<ClientPage>(['clients'], { query, everyMs: refreshMs, keepsPrevious: true });
   return (
     <>
       <header class="head">
@@ -56,7 +56,6 @@ export function Clients() {
         label="Clients"
         columns={columns}
         sort={sort}
-        error={error}
         rows={data?.items ?? null}
         keyOf={({ clientId, user, address, software, version }) => JSON.stringify([clientId, user, address, software, version])}
         empty={search === '' ? 'There are no clients to show.' : `No client matches “${visibleLine(search)}”.`}

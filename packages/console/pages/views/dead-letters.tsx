@@ -16,7 +16,7 @@ type ProblemRow = RedriveResult['problems'][number];
 const refreshMs = 5000;
 
 export function DeadLetterTab({ topic, canRedrive }: { topic: string; canRedrive: boolean }) {
-  const { data, error, reload } = useApi<DeadLetterList>(['topics', topic, 'dead-letters'], { everyMs: refreshMs });
+  const { data } = useApi<DeadLetterList>(['topics', topic, 'dead-letters'], { everyMs: refreshMs });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [request, setRequest] = useState<RedriveRequest | null>(null);
   const [result, setResult] = useState<RedriveResult | null>(null);
@@ -65,7 +65,6 @@ export function DeadLetterTab({ topic, canRedrive }: { topic: string; canRedrive
         rows={data?.records ?? null}
         keyOf={keyOf}
         empty="There are no dead letters to redrive."
-        error={error}
       />
       {data !== null && data.count > data.records.length && <p class="quiet">Showing the first {count(data.records.length)}.</p>}
       {request !== null && (
@@ -76,7 +75,6 @@ export function DeadLetterTab({ topic, canRedrive }: { topic: string; canRedrive
           onDone={(done) => {
             setResult(done);
             setSelected(new Set());
-            reload();
           }}
         />
       )}
@@ -155,6 +153,7 @@ function RedriveDialog({ topic, request, onDone, onClose }: DialogProps) {
       title="Redrive dead letters"
       action={plan === null ? 'Redrive' : `Redrive ${plural(plan.sent, 'record')}`}
       isReady={plan !== null && plan.sent > 0}
+      unknownOutcome="The records may have been sent."
       onClose={onClose}
       onConfirm={async () => onDone(await call<RedriveResult>(path, { method: 'POST', body }))}
     >

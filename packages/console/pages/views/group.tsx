@@ -2,15 +2,17 @@
 import { useState } from 'preact/hooks';
 import type { GroupDetail, OffsetResetResult, ShareDetail } from '../../src/contract.ts';
 import { count, partitionRanges, plural, visibleLine } from '../format.ts';
+import { ActionButton } from '../parts/form.tsx';
 import { OffsetResetDialog, UndoOffer } from '../parts/offset-reset.tsx';
-import { DeleteDialog, useAction } from '../parts/dialog.tsx';
+import { DeleteDialog } from '../parts/dialog.tsx';
 import { Figure } from '../parts/figure.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
 import { LagSummary, TimeLag } from '../parts/lag.tsx';
 import { LiveOwners } from '../parts/live-reset.tsx';
-import { Table, type Column } from '../parts/table.tsx';
-import { Badge, Bar, Name, Problem } from '../parts/texts.tsx';
+import { Skeleton, Table, type Column } from '../parts/table.tsx';
+import { Badge, Bar, Name } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
 import { go, linkTo } from '../state/route.ts';
 import { usable } from '../state/session.ts';
@@ -26,13 +28,10 @@ type MemberRow = GroupDetail['memberList'][number];
 const refreshMs = 2000;
 
 export function Group({ id }: { id: string }) {
-  const { data, error, reload } = useApi<GroupDetail>(['groups', id], { everyMs: refreshMs });
-  const [open, setOpen] = useState<'reset' | 'delete' | null>(null);
+  const { data } = useApi<GroupDetail>(['groups', id], { everyMs: refreshMs });
+  const [open, setOpen] = useDraft<'reset' | 'delete' | null>('group.open', null);
   const [lastReset, setLastReset] = useState<(OffsetResetResult & { groupId: string }) | null>(null);
   const close = () => setOpen(null);
-  const { run, isBusy, error: failure } = useAction();
-  const setPaused = (isPaused: boolean): void =>
-    void run(() => call(['groups', id], { method: 'PUT', body: { isPaused } })).then(reload);
   return (
     <>
       <header class="head">
@@ -74,9 +73,10 @@ export function Group({ id }: { id: string }) {
         {data !== null && (
           <div class="buttons">
             {data.share !== null && usable(data.rights).includes('alter-configs') && (
-              <button type="button" disabled={isBusy} onClick={() => setPaused(data.share?.isPaused !== true)}>
-                {data.share.isPaused ? 'Resume' : 'Pause'}
-              </button>
+              <ActionButton
+                title={data.share.isPaused ? 'Resume' : 'Pause'}
+                onRun={() => call(['groups', id], { method: 'PUT', body: { isPaused: data.share?.isPaused !== true } })}
+              />
             )}
             {usable(data.rights).includes('read') && (
               <button type="button" onClick={() => setOpen('reset')}>
@@ -93,17 +93,11 @@ export function Group({ id }: { id: string }) {
       </header>
       {lastReset?.groupId === id && <LiveOwners report={lastReset.live} />}
       {lastReset?.groupId === id && <UndoOffer {...lastReset} />}
-      {failure !== null && <Problem text={failure} />}
-      {data === null && error !== null ? <Problem text={error} /> : <Contents group={data} />}
+      {data === null ? <Skeleton /> : <Contents group={data} />}
       {open === 'reset' && data !== null && (
-        <OffsetResetDialog
-          group={data}
-          onClose={close}
-          onReset={(result) => setLastReset({ ...result, groupId: id })}
-          reload={reload}
-        />
+        <OffsetResetDialog group={data} onClose={close} onReset={(result) => setLastReset({ ...result, groupId: id })} />
       )}
-      {open === 'delete' && (
+      {open === 'delete' && data !== null && (
         <DeleteDialog
           noun="group"
           name={id}
@@ -120,32 +114,32 @@ export function Group({ id }: { id: string }) {
   );
 }
 
-function Contents({ group }: { group: GroupDetail | null }) {
-  const offsets = group?.offsets.toSorted((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE)) ?? null;
-  const maxLag = Math.max(1, ...(offsets ?? []).map(({ lag }) => lag ?? 0));
+function Contents({ group }: { group: GroupDetail }) {
+  const offsets = group.offsets.toSorted((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE));
+  const maxLag = Math.max(1, ...offsets.map(({ lag }) => lag ?? 0));
   return (
     <>
-      {group !== null && <LagSummary group={group} />}
-      {group !== null && group.streams !== null && <Topology group={group} streams={group.streams} />}
-      {group !== null && <HistoryCharts subject="groups" name={group.id} />}
+      <LagSummary group={group} />
+      {group.streams !== null && <Topology group={group} streams={group.streams} />}
+      <HistoryCharts subject="groups" name={group.id} />
       <h2>Partitions</h2>
       <Table
         label="Partitions"
-        columns={offsetColumns(group?.id ?? '', maxLag, group?.share ?? null)}
+        columns={offsetColumns(group.id, maxLag, group.share)}
         rows={offsets}
         keyOf={({ topic, partition }) => `${topic}-${partition}`}
         empty={
-          group?.lag === null
+          group.lag === null
             ? "You may not describe the group's topics."
             : 'The group has no assigned partitions and no committed offsets.'
         }
       />
-      {group !== null && group.share !== null && <Locks share={group.share} members={group.memberList} />}
+      {group.share !== null && <Locks share={group.share} members={group.memberList} />}
       <h2>Members</h2>
       <Table
         label="Members"
         columns={memberColumns}
-        rows={group?.memberList ?? null}
+        rows={group.memberList}
         keyOf={({ id }) => id}
         empty="The group has no active members."
       />

@@ -72,7 +72,7 @@ const refreshMs = 3000;
 
 export function Groups() {
   const { query, sort, offset, search } = useListQuery('lag', true);
-  const { data, error } = useApi<Page<GroupRow>>(['groups'], { query, everyMs: refreshMs });
+  const { data } = useApi<Page<GroupRow>>(['groups'], { query, everyMs: refreshMs, keepsPrevious: true });
   return (
     <>
       <header class="head">
@@ -83,7 +83,6 @@ export function Groups() {
         label="Groups"
         columns={columns}
         sort={sort}
-        error={error}
         rows={data?.items ?? null}
         keyOf={({ id }) => id}
         empty={search === '' ? <NoGroups /> : `No group matches “${search}”.`}

@@ -7,6 +7,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { Field, Tabs } from '../parts/fields.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Badge, Copy, Name, When, type Tone } from '../parts/texts.tsx';
+import { announce } from '../state/action.ts';
 import { call } from '../state/api.ts';
 import { now } from '../state/live.ts';
 import { useApi } from '../state/query.ts';
@@ -41,15 +42,13 @@ const jobsPerPage = 25;
 /** A cursor leads only to older jobs, so this remembers the cursor of the page before each one. */
 const newerCursors = new Map<string, string>();
 
-export function Jobs({ queue, canAlter, onDone }: { queue: string; canAlter: boolean; onDone: (text: string) => void }) {
+export function Jobs({ queue, canAlter }: { queue: string; canAlter: boolean }) {
   const [id = '', key = '', state = '', cursor = ''] = ['id', 'key', 'state', 'cursor'].map((name) =>
     route.value.query.get(name),
   );
   const path = ['queues', queue, 'jobs'];
-  // A search may scan the whole queue, so it is repeated only on request.
-  const polling = id === '' && key === '' ? { everyMs: refreshMs } : {};
   const query = { id, key, state, cursor, order: 'newest', limit: jobsPerPage };
-  const { data, error, reload } = useApi<JobList>(path, { query, ...polling });
+  const { data, reload } = useApi<JobList>(path, { query, everyMs: refreshMs });
   const [change, setChange] = useState<Change | null>(null);
   const actionsOf = (job: JobRow) =>
     canAlter &&
@@ -82,13 +81,12 @@ export function Jobs({ queue, canAlter, onDone }: { queue: string; canAlter: boo
         current={id === '' ? state : 'none'}
         tabs={[tabOf('', 'All but finished'), ...listedStates.map((one) => tabOf(one, states[one].title))]}
       />
-      {found === undefined || error !== null ? (
+      {found === undefined ? (
         <Table
           label="Jobs"
           columns={columns}
           rows={data?.jobs ?? null}
           keyOf={({ record }) => Object.values(record).join()}
-          error={error}
           empty={id === '' ? 'There are no such jobs.' : 'No unfinished, dead or recently finished job has this id.'}
         />
       ) : (
@@ -110,7 +108,7 @@ export function Jobs({ queue, canAlter, onDone }: { queue: string; canAlter: boo
           </button>
         </nav>
       )}
-      {change !== null && <ChangeDialog {...change} path={path} onDone={onDone} onClose={() => setChange(null)} />}
+      {change !== null && <ChangeDialog {...change} path={path} onClose={() => setChange(null)} />}
     </>
   );
 }
@@ -277,17 +275,11 @@ function Text({ title, text }: { title: string; text: string }) {
   );
 }
 
-function ChangeDialog({
-  action,
-  job: { id, state, record },
-  path,
-  onDone,
-  onClose,
-}: Change & { path: string[]; onDone: (text: string) => void; onClose: () => void }) {
+function ChangeDialog({ action, job: { id, state, record }, path, onClose }: Change & { path: string[]; onClose: () => void }) {
   const isRemoval = action === 'remove';
   async function apply(): Promise<void> {
     await call(path, { method: 'POST', body: { action, id, record } });
-    onDone(`Job ${id} was ${isRemoval ? 'removed' : 'queued'}.`);
+    announce(`Job ${id} was ${isRemoval ? 'removed' : 'queued'}.`);
   }
   return (
     <Dialog

@@ -1,9 +1,10 @@
 // The login page, shown if the cluster requires authentication.
 import { useState } from 'preact/hooks';
 import type { SignOnError } from '../../src/contract.ts';
-import { useAction } from '../parts/dialog.tsx';
 import { Field } from '../parts/fields.tsx';
+import { Form } from '../parts/form.tsx';
 import { Problem } from '../parts/texts.tsx';
+import { useAction } from '../state/action.ts';
 import { changeQuery, route } from '../state/route.ts';
 import { logIn, session, signOn } from '../state/session.ts';
 
@@ -18,18 +19,16 @@ const signOnErrors: ReadonlyMap<string | undefined, string> = new Map<SignOnErro
 export function Login() {
   const [user, setUser] = useState('');
   const [password, setPassword] = useState('');
-  const { run, isBusy, error } = useAction();
+  const action = useAction({ title: 'Log in' });
+  const isReady = user !== '' && password !== '';
   const hasSingleSignOn = session.value?.hasSingleSignOn === true;
+  async function submit(): Promise<void> {
+    changeQuery({ loginError: null });
+    await logIn({ user, password }).finally(() => setPassword(''));
+  }
   return (
     <main class="login">
-      <form
-        class="panel"
-        onSubmit={(event) => {
-          event.preventDefault();
-          changeQuery({ loginError: null });
-          void run(() => logIn({ user, password })).then(() => setPassword(''));
-        }}
-      >
+      <Form class="panel" action={action} isReady={isReady} onSubmit={submit}>
         <h1>
           <img src="favicon.svg" alt="" width="32" height="32" /> Jackdaw
         </h1>
@@ -37,21 +36,21 @@ export function Login() {
         <p class="quiet">{hasSingleSignOn ? 'Or use' : 'Log in with'} your Kafka username and password.</p>
         <Field label="User" value={user} onText={setUser} autoComplete="username" />
         <Field label="Password" type="password" value={password} onText={setPassword} autoComplete="current-password" />
-        {error !== null && <Problem text={error} />}
-        <button type="submit" class={hasSingleSignOn ? '' : 'primary'} disabled={isBusy || user === '' || password === ''}>
+        {action.error !== null && <Problem text={action.error} />}
+        <button type="submit" class={hasSingleSignOn ? '' : 'primary'} disabled={action.isBusy || !isReady}>
           Log in
         </button>
-      </form>
+      </Form>
     </main>
   );
 }
 
 function SingleSignOn() {
-  const { run, isBusy, error } = useAction();
+  const { run, isBusy, error } = useAction({ title: 'Log in' });
   const problem = error ?? signOnErrors.get(route.value.query.get('loginError'));
   const begin = (): void => {
     changeQuery({ loginError: null });
-    void run(() => signOn(location.hash));
+    run(() => signOn(location.hash));
   };
   return (
     <>

@@ -1,17 +1,19 @@
 // A topic's Messages tab: browse from any position, filter, or tail. The query is stored in the URL, so links can be shared.
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { MessageQuery } from '../../src/contract.ts';
 import { count, plural } from '../format.ts';
 import { consumeArguments, type ConsumeOptions } from '../messages/content.ts';
+import { DownloadLink } from '../messages/download-link.tsx';
 import { FilterWarningsNote } from '../messages/filter-warnings-note.tsx';
 import { MessageList } from '../messages/message-list.tsx';
 import { ResendButton } from '../messages/resend-dialog.tsx';
 import { hasFilter, useMessages } from '../messages/search.ts';
 import { maxBufferedMessages, useTail } from '../messages/tail.ts';
 import { UnevaluatedNote } from '../messages/unevaluated-note.tsx';
-import { Field, Select } from '../parts/fields.tsx';
+import { DataScope } from '../parts/data-scope.tsx';
+import { Select } from '../parts/fields.tsx';
+import { QueryField, QueryTime } from '../parts/query-fields.tsx';
 import { Command, Copy, Empty, Problem } from '../parts/texts.tsx';
-import { apiUrl } from '../state/api.ts';
 import { clusterCommand, quoted } from '../state/command.ts';
 import { useApi } from '../state/query.ts';
 import { changeQuery, linkTo, route } from '../state/route.ts';
@@ -30,8 +32,14 @@ export function Messages({ topic, partitions, mayWrite }: MessagesProps) {
     <>
       <Toolbar partitions={partitions} isLive={isLive} query={query} />
       {address.has('where') && <p class="note warn">This link's JSON field filter is not applied. Use an expression.</p>}
-      <FilterWarningsNote topic={topic} query={query} />
-      {isLive ? <LiveMessages topic={topic} query={query} /> : <FoundMessages topic={topic} query={query} mayWrite={mayWrite} />}
+      <DataScope>
+        <FilterWarningsNote topic={topic} query={query} />
+        {isLive ? (
+          <LiveMessages topic={topic} query={query} />
+        ) : (
+          <FoundMessages topic={topic} query={query} mayWrite={mayWrite} />
+        )}
+      </DataScope>
     </>
   );
 }
@@ -50,7 +58,6 @@ function queryOf(address: ReadonlyMap<string, string>): MessageQuery {
   };
 }
 
-const typingMs = 300;
 const exampleExpression = 'json.amount > 100 && (key == "a" || headers.source != "web") && timestamp > time("2026-01-31")';
 const starts = [
   { value: 'end', text: 'Newest' },
@@ -60,7 +67,7 @@ const starts = [
   { value: 'relative', text: 'Relative' },
 ];
 
-function startOf(from = 'end'): string {
+function startOf(from: string): string {
   if (from === 'end' || from === 'start') return from;
   if (from.startsWith('@-')) return 'relative';
   return from.startsWith('@') ? 'time' : 'offset';
@@ -73,7 +80,9 @@ interface ToolbarProps {
 }
 
 function Toolbar({ partitions, isLive, query }: ToolbarProps) {
-  const [start, setStart] = useState(startOf(query.from));
+  // The parameter `start` remembers the kind of position while its field is empty.
+  const start = query.from === undefined ? (route.value.query.get('start') ?? 'end') : startOf(query.from);
+  const alsoSets = { start };
   const choices = [
     { value: '', text: 'All' },
     ...Array.from({ length: partitions }, (_none, id) => ({ value: String(id), text: String(id) })),
@@ -93,28 +102,20 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
           label="From"
           value={start}
           choices={starts}
-          onText={(next) => {
-            setStart(next);
-            if (next === 'end' || next === 'start') changeQuery({ from: next === 'end' ? null : next });
-          }}
+          onText={(next) => changeQuery({ from: next === 'start' && next, start: next !== 'start' && next !== 'end' && next })}
         />
       )}
       {!isLive && start === 'offset' && (
-        <DebouncedField
-          label="Offset"
-          name="from"
-          inputMode="numeric"
-          placeholder="0"
-          value={/^\d+$/.test(query.from ?? '') ? query.from : ''}
-        />
+        <QueryField label="Offset" name="from" inputMode="numeric" placeholder="newest" alsoSets={alsoSets} />
       )}
-      {!isLive && start === 'time' && <TimeField from={query.from ?? ''} />}
+      {!isLive && start === 'time' && <QueryTime label="Since" name="from" alsoSets={alsoSets} />}
       {!isLive && start === 'relative' && (
-        <DebouncedField
+        <QueryField
           label="Since"
           name="from"
           placeholder="-1h or -2d"
-          value={startOf(query.from) === 'relative' ? query.from?.slice(1) : ''}
+          alsoSets={alsoSets}
+          toText={(from) => from.slice(1)}
           toParameter={(text) => (/^-?$/.test(text.trim()) ? '' : `@-${text.trim().replace(/^-/, '')}`)}
         />
       )}
@@ -124,7 +125,7 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
         choices={choices}
         onText={(partition) => changeQuery({ partition })}
       />
-      <DebouncedField label="Contains" name="contains" placeholder="text in key, value, headers" value={query.contains} />
+      <QueryField label="Contains" name="contains" placeholder="text in key, value, headers" />
       <label class="check" title="Hides records of open and aborted transactions">
         <input
           type="checkbox"
@@ -134,77 +135,22 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
         Committed only
       </label>
       <div class="expression">
-        <DebouncedField label="Expression" name="match" placeholder={exampleExpression} value={query.match} />
+        <QueryField label="Expression" name="match" placeholder={exampleExpression} />
       </div>
     </div>
   );
-}
-
-interface DebouncedFieldProps {
-  readonly label: string;
-  readonly name: string;
-  readonly value: string | undefined;
-  readonly placeholder: string;
-  readonly inputMode?: 'numeric';
-  /** Converts the text to the query parameter's value. */
-  readonly toParameter?: (text: string) => string;
-}
-
-/**
- * A search field that updates the query after a pause in typing. A click anywhere applies the text at once, so that the clicked
- * button acts on what the user has typed.
- */
-function DebouncedField({ label, name, value = '', toParameter = String, ...rest }: DebouncedFieldProps) {
-  const [text, setText] = useState(value);
-  useLayoutEffect(() => {
-    if (text === value) return undefined;
-    const cancel = (): void => {
-      clearTimeout(timer);
-      document.removeEventListener('click', apply, true);
-    };
-    const apply = (): void => {
-      cancel();
-      changeQuery({ [name]: toParameter(text) });
-    };
-    const timer = setTimeout(apply, typingMs);
-    document.addEventListener('click', apply, true);
-    return cancel;
-  }, [text]);
-  return <Field label={label} type="search" value={text} onText={setText} {...rest} />;
-}
-
-function TimeField({ from }: { from: string }) {
-  const at = from.startsWith('@') ? Number(from.slice(1)) : Number.NaN;
-  const [text, setText] = useState(Number.isFinite(at) ? localTime(at) : '');
-  return (
-    <Field
-      label="Since"
-      type="datetime-local"
-      value={text}
-      onText={(next) => {
-        setText(next);
-        const chosen = Date.parse(next);
-        if (Number.isFinite(chosen)) changeQuery({ from: `@${chosen}` });
-      }}
-    />
-  );
-}
-
-/** Formats a timestamp for a `datetime-local` input: local time, without a zone. */
-function localTime(at: number): string {
-  return new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }
 
 /** Buttons that download or resend the search result, or copy the equivalent CLI command. */
 function ExportButtons({ topic, query, messages }: ConsumeOptions) {
   return (
     <span class="buttons">
-      <a class="button small" href={apiUrl(['topics', topic, 'download'], { ...query })} download={`${topic}.ndjson`}>
+      <DownloadLink topic={topic} query={{ ...query }} file={`${topic}.ndjson`}>
         Download
-      </a>
-      <a class="button small" href={apiUrl(['topics', topic, 'download'], { ...query, format: 'csv' })} download={`${topic}.csv`}>
+      </DownloadLink>
+      <DownloadLink topic={topic} query={{ ...query, format: 'csv' }} file={`${topic}.csv`}>
         Download CSV
-      </a>
+      </DownloadLink>
       {messages !== null && <ResendButton title="Resend all" topic={topic} query={query} isHidden={messages.length === 0} />}
       {messages?.length !== 0 && (
         <Copy
@@ -218,12 +164,11 @@ function ExportButtons({ topic, query, messages }: ConsumeOptions) {
 }
 
 function FoundMessages({ topic, query, mayWrite }: { topic: string; query: MessageQuery; mayWrite: boolean }) {
-  const { messages, scanned, next, offlinePartitions, openTransactions, unevaluated, isRunning, error, more, stop } = useMessages(
-    topic,
-    query,
-  );
+  const { messages, scanned, next, offlinePartitions, openTransactions, unevaluated, isRunning, failure, more, stop } =
+    useMessages(topic, query);
   const isFiltered = hasFilter(query);
-  const ending = isRunning ? '…' : next === null && error === null ? ' (search complete)' : '';
+  if (failure !== null && failure.status !== 'stale') return null;
+  const ending = isRunning ? '…' : next === null && failure === null ? ' (search complete)' : '';
   return (
     <>
       <p class="status">
@@ -241,7 +186,6 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
         )}
         <ExportButtons topic={topic} query={query} messages={messages} />
       </p>
-      {error !== null && <Problem text={error} />}
       {offlinePartitions.length > 0 && (
         <Problem text={`These partitions have no leader, so their messages are missing: ${offlinePartitions.join(', ')}.`} />
       )}
@@ -254,12 +198,12 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
       )}
       <UnevaluatedNote topic={topic} unevaluated={unevaluated} />
       <MessageList topic={topic} messages={messages} />
-      {messages.length === 0 && !isRunning && error === null && (
+      {messages.length === 0 && !isRunning && (
         <Empty>
           {isFiltered && next === null ? (
             <p>No message matches.</p>
           ) : (
-            !isFiltered && <NoMessages topic={topic} mayWrite={mayWrite} />
+            !isFiltered && <NoMessages topic={topic} from={query.from} mayWrite={mayWrite} />
           )}
         </Empty>
       )}
@@ -272,7 +216,9 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
   );
 }
 
-function NoMessages({ topic, mayWrite }: { topic: string; mayWrite: boolean }) {
+function NoMessages({ topic, from = 'end', mayWrite }: { topic: string; from: string | undefined; mayWrite: boolean }) {
+  if (from !== 'start' && from !== 'end')
+    return <p>There are no messages at or after this {from.startsWith('@') ? 'time' : 'offset'}.</p>;
   return (
     <>
       <p>There are no messages here. {mayWrite && <a href={linkTo(['topics', topic, 'produce'])}>Produce one</a>}</p>
@@ -294,7 +240,8 @@ function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) 
     isHeld,
   });
   // An event stream does not reveal why it failed, so a separate request checks the permission and the filters.
-  const { error } = useApi(hasFailed ? ['topics', topic, 'filter'] : null, { query: { ...rest }, everyMs: 5_000 });
+  const { status } = useApi(hasFailed ? ['topics', topic, 'filter'] : null, { query: { ...rest } });
+  if (status === 'gone' || status === 'forbidden') return null;
   return (
     <>
       <p class="status live-status">
@@ -309,7 +256,6 @@ function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) 
         </span>
         <ExportButtons topic={topic} query={rest} messages={null} />
       </p>
-      {error !== null && hasFailed && <Problem text={error} />}
       <UnevaluatedNote topic={topic} unevaluated={unevaluated} />
       <MessageList topic={topic} messages={messages.slice(0, limit)} onOpen={() => setIsHeld(true)} />
       {messages.length === 0 && <Empty>Waiting for messages. New messages are buffered while the list is paused.</Empty>}

@@ -2,7 +2,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MirroredTopicRow, MirrorRow, Mirrors as MirrorsData } from '../../src/contract.ts';
 import { count, duration, plural, short, visibleLine } from '../format.ts';
-import { Dialog, useAction } from '../parts/dialog.tsx';
+import { Dialog } from '../parts/dialog.tsx';
+import { ActionButton } from '../parts/form.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
 import { Badge, Name, Problem, Prose } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
@@ -22,20 +23,11 @@ interface Promotion {
 
 export function Mirrors() {
   const { query, sort, offset, search } = useListQuery('name');
-  const { data, error, reload } = useApi<MirrorsData>(['mirrors'], { query, everyMs: refreshMs });
+  const { data } = useApi<MirrorsData>(['mirrors'], { query, everyMs: refreshMs, keepsPrevious: true });
   const [promotion, setPromotion] = useState<Promotion | null>(null);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
-  const { run, isBusy, error: failure } = useAction();
   const rates = useRates(data);
   const mayAlter = can('alterConfigs');
-  const pause = ({ name, isPaused }: MirrorRow): void =>
-    void run(() => call(['mirrors', name], { method: 'PUT', body: { isPaused: !isPaused } })).then(reload);
-  const cancel = ({ name }: MirrorRow): void =>
-    void run(() => call(['mirrors', name, 'cancel'], { method: 'POST', body: {} })).then(reload);
-  const onPromoted = (latest: readonly string[]): void => {
-    setWarnings(latest);
-    reload();
-  };
   const hasMirrors = data !== null && data.mirrors.length > 0;
   return (
     <>
@@ -43,14 +35,12 @@ export function Mirrors() {
         <h1>Mirrors</h1>
         {hasMirrors && <Search label="Search mirrored topics" />}
       </header>
-      {failure !== null && <Problem text={failure} />}
       {warnings.length > 0 && <PromotionWarnings warnings={warnings} onDismiss={() => setWarnings([])} />}
       <Table
         label="Mirrors"
-        columns={mayAlter ? [...mirrorColumns, mirrorActions({ pause, cancel, promote: setPromotion, isBusy })] : mirrorColumns}
+        columns={mayAlter ? [...mirrorColumns, mirrorActions(setPromotion)] : mirrorColumns}
         rows={data?.mirrors ?? null}
         keyOf={({ name }) => name}
-        error={error}
         empty={<Prose text="There are no mirrors. Create one with `jackdaw mirror create`." />}
       />
       {data?.mirrors.flatMap(({ name, problems }) =>
@@ -67,7 +57,7 @@ export function Mirrors() {
         />
       )}
       {data !== null && data.total > 0 && <Paging total={data.total} offset={offset} noun="mirrored topics" />}
-      {promotion !== null && <PromoteDialog {...promotion} onClose={() => setPromotion(null)} onPromoted={onPromoted} />}
+      {promotion !== null && <PromoteDialog {...promotion} onClose={() => setPromotion(null)} onPromoted={setWarnings} />}
     </>
   );
 }
@@ -105,29 +95,23 @@ const mirrorColumns: readonly Column<MirrorRow>[] = [
   },
 ];
 
-function mirrorActions({
-  pause,
-  cancel,
-  promote,
-  isBusy,
-}: {
-  readonly pause: (row: MirrorRow) => void;
-  readonly cancel: (row: MirrorRow) => void;
-  readonly promote: (promotion: Promotion) => void;
-  readonly isBusy: boolean;
-}): Column<MirrorRow> {
+function mirrorActions(promote: (promotion: Promotion) => void): Column<MirrorRow> {
   return {
     id: 'actions',
     title: '',
     cell: (row) => (
       <>
-        <button type="button" class="small" disabled={isBusy} onClick={() => pause(row)}>
-          {row.isPaused ? 'Resume' : 'Pause'}
-        </button>{' '}
+        <ActionButton
+          title={row.isPaused ? 'Resume' : 'Pause'}
+          class="small"
+          onRun={() => call(['mirrors', row.name], { method: 'PUT', body: { isPaused: !row.isPaused } })}
+        />{' '}
         {row.canCancel && (
-          <button type="button" class="small" disabled={isBusy} onClick={() => cancel(row)}>
-            Cancel promotion
-          </button>
+          <ActionButton
+            title="Cancel promotion"
+            class="small"
+            onRun={() => call(['mirrors', row.name, 'cancel'], { method: 'POST', body: {} })}
+          />
         )}{' '}
         {row.topics > 0 && (
           <button type="button" class="small" onClick={() => promote({ mirror: row.name, topic: null })}>

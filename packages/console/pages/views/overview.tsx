@@ -7,6 +7,7 @@ import { PartitionMap } from '../overview/partition-map.tsx';
 import { Timeline } from '../overview/timeline.tsx';
 import { BrokerTable } from '../parts/broker-table.tsx';
 import { Chart } from '../parts/chart.tsx';
+import { DataScope } from '../parts/data-scope.tsx';
 import { Metric } from '../parts/metric.tsx';
 import { Prose } from '../parts/texts.tsx';
 import { historyPoints, lostSince, overview } from '../state/live.ts';
@@ -18,11 +19,15 @@ export function Overview() {
   return (
     <div class="overview">
       <VerdictPanel data={data} />
-      <Attention />
+      <DataScope title="Stuck groups and dead letters are unknown">
+        <Attention />
+      </DataScope>
       <Metrics data={data} />
       <div class="columns">
         <div class="main-column">
-          <PartitionMap brokers={data.brokers} partitions={data.partitions} />
+          <DataScope>
+            <PartitionMap brokers={data.brokers} partitions={data.partitions} />
+          </DataScope>
           <section class="panel" aria-label="Brokers">
             <header>
               <h2>

@@ -3,12 +3,13 @@ import { useState } from 'preact/hooks';
 import type { WaitingRecord, WaitingRecords } from '../../src/contract.ts';
 import { bytes, duration, exactTime, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
+import { QueryCheck } from '../parts/query-fields.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Name } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { now } from '../state/live.ts';
 import { useApi } from '../state/query.ts';
-import { linkTo } from '../state/route.ts';
+import { linkTo, route } from '../state/route.ts';
 
 const refreshMs = 3000;
 /** The maximum number of records that the server returns. */
@@ -85,8 +86,8 @@ interface Decision {
 
 export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: boolean }) {
   const [decision, setDecision] = useState<Decision | null>(null);
-  const [onlyRepeating, setOnlyRepeating] = useState(false);
-  const { data, error, reload } = useApi<WaitingRecords>(['topics', topic, 'waiting'], {
+  const onlyRepeating = route.value.query.get('repeating') === '1';
+  const { data } = useApi<WaitingRecords>(['topics', topic, 'waiting'], {
     query: onlyRepeating ? { repeating: 'true' } : {},
     everyMs: refreshMs,
   });
@@ -105,10 +106,7 @@ export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: b
         </p>
       ))}
       {stuck.length > maxStuckPartitions && <p class="quiet">{stuck.length} partitions are stuck in total.</p>}
-      <label class="check">
-        <input type="checkbox" checked={onlyRepeating} onChange={(event) => setOnlyRepeating(event.currentTarget.checked)} />
-        Repeating only
-      </label>
+      <QueryCheck name="repeating" label="Repeating only" />
       <Table
         label="Pending records"
         columns={mayWrite ? [...shownColumns, actionsColumn(setDecision)] : shownColumns}
@@ -119,10 +117,9 @@ export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: b
             ? `There are no ${onlyRepeating ? 'repeating' : 'pending'} records.`
             : 'No pending records can be listed.'
         }
-        error={error}
       />
       {data?.records.length === maxRecords && <p class="quiet">Showing the first {maxRecords}.</p>}
-      {decision !== null && <ConfirmDialog topic={topic} decision={decision} onDone={reload} onClose={() => setDecision(null)} />}
+      {decision !== null && <ConfirmDialog topic={topic} decision={decision} onClose={() => setDecision(null)} />}
     </>
   );
 }
@@ -144,7 +141,7 @@ function actionsColumn(decide: (decision: Decision) => void): Column<WaitingReco
   };
 }
 
-function ConfirmDialog(props: { topic: string; decision: Decision; onDone: () => void; onClose: () => void }) {
+function ConfirmDialog(props: { topic: string; decision: Decision; onClose: () => void }) {
   const { action, record } = props.decision;
   const { partition, offset, target, repeat } = record;
   const isDrop = action === 'drop';
@@ -161,10 +158,7 @@ function ConfirmDialog(props: { topic: string; decision: Decision; onDone: () =>
       action={isDrop ? 'Drop' : 'Deliver'}
       isDangerous={isDrop}
       onClose={props.onClose}
-      onConfirm={async () => {
-        await call(['topics', props.topic, 'waiting'], { method: 'POST', body: { action, partition, offset } });
-        props.onDone();
-      }}
+      onConfirm={() => call(['topics', props.topic, 'waiting'], { method: 'POST', body: { action, partition, offset } })}
     >
       <p>
         {outcomes[action]} to {target === '' ? 'the dead-letter topic' : <Name text={target} />}.

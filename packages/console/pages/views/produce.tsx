@@ -2,23 +2,25 @@
 import { useState } from 'preact/hooks';
 import type { NewMessage, ProducedMessage } from '../../src/contract.ts';
 import { count } from '../format.ts';
-import { useAction } from '../parts/dialog.tsx';
-import { Field, Select } from '../parts/fields.tsx';
+import { Field, Select, TextArea } from '../parts/fields.tsx';
+import { Form } from '../parts/form.tsx';
 import { Problem } from '../parts/texts.tsx';
+import { useAction } from '../state/action.ts';
 import { call } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { linkTo } from '../state/route.ts';
 import { session } from '../state/session.ts';
 
 export function Produce({ topic, partitions }: { topic: string; partitions: number }) {
-  const [key, setKey] = useState('');
-  const [value, setValue] = useState('');
-  const [headers, setHeaders] = useState('');
-  const [partition, setPartition] = useState('');
-  const [isTombstone, setIsTombstone] = useState(false);
-  const [isRaw, setIsRaw] = useState(false);
-  const [message, setMessage] = useState('');
+  const [key, setKey] = useDraft('produce.key', '');
+  const [value, setValue] = useDraft('produce.value', '');
+  const [headers, setHeaders] = useDraft('produce.headers', '');
+  const [partition, setPartition] = useDraft('produce.partition', '');
+  const [isTombstone, setIsTombstone] = useDraft('produce.isTombstone', false);
+  const [isRaw, setIsRaw] = useDraft('produce.isRaw', false);
+  const [message, setMessage] = useDraft('produce.message', '');
   const [written, setWritten] = useState<readonly ProducedMessage[]>([]);
-  const { run, isBusy, error } = useAction();
+  const action = useAction({ title: 'Produce', unknownOutcome: 'The record may have been written.' });
   async function write(): Promise<void> {
     const body: NewMessage = {
       key: key === '' ? null : { text: key },
@@ -34,34 +36,23 @@ export function Produce({ topic, partitions }: { topic: string; partitions: numb
     { value: '', text: 'By key' },
     ...Array.from({ length: partitions }, (_none, id) => ({ value: String(id), text: String(id) })),
   ];
-  function onKey(event: KeyboardEvent): void {
-    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !isBusy) void run(write);
-  }
   return (
-    <form
-      class="produce panel"
-      onSubmit={(event) => {
-        event.preventDefault();
-        void run(write);
-      }}
-    >
+    <Form class="produce panel" action={action} ignoresEnter onSubmit={write}>
       <div class="pair">
         <Field label="Key" value={key} onText={setKey} placeholder="none" />
         <Select label="Partition" value={partition} choices={choices} onText={setPartition} />
       </div>
-      <label class="field">
-        <span>
-          Value <small>{isTombstone ? '' : kindOf(value)}</small>
-        </span>
-        <textarea
-          rows={10}
-          spellcheck={false}
-          disabled={isTombstone}
-          onKeyDown={onKey}
-          value={value}
-          onInput={(event) => setValue(event.currentTarget.value)}
-        />
-      </label>
+      <TextArea
+        label={
+          <>
+            Value <small>{isTombstone ? '' : kindOf(value)}</small>
+          </>
+        }
+        rows={10}
+        disabled={isTombstone}
+        value={value}
+        onText={setValue}
+      />
       <label class="check">
         <input type="checkbox" checked={isTombstone} onChange={(event) => setIsTombstone(event.currentTarget.checked)} />
         Null value (tombstone): deletes the key in a compacted topic
@@ -75,31 +66,16 @@ export function Produce({ topic, partitions }: { topic: string; partitions: numb
           {!isRaw && <Field label="Protobuf message" value={message} onText={setMessage} placeholder="the first in the file" />}
         </>
       )}
-      <HeadersField value={headers} onText={setHeaders} />
-      {error !== null && <Problem text={error} />}
+      <TextArea label="Headers" rows={2} placeholder="name=value, one per line" value={headers} onText={setHeaders} />
+      {action.error !== null && <Problem text={action.error} />}
       <div class="actions">
         <small class="quiet">Ctrl+Enter</small>
-        <button type="submit" class="primary" disabled={isBusy}>
+        <button type="submit" class="primary" disabled={action.isBusy}>
           Produce
         </button>
       </div>
       <WrittenRecords topic={topic} written={written} />
-    </form>
-  );
-}
-
-function HeadersField({ value, onText }: { value: string; onText: (text: string) => void }) {
-  return (
-    <label class="field">
-      <span>Headers</span>
-      <textarea
-        rows={2}
-        spellcheck={false}
-        placeholder="name=value, one per line"
-        value={value}
-        onInput={(event) => onText(event.currentTarget.value)}
-      />
-    </label>
+    </Form>
   );
 }
 

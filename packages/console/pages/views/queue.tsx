@@ -1,13 +1,18 @@
 // The page for one queue: its counts, its settings, its jobs, and the actions that affect all of them.
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { AddedJob, QueueDetail, QueueSettings } from '../../src/contract.ts';
-import { count, duration, plural, visibleLine } from '../format.ts';
-import { DeleteDialog, Dialog, useAction } from '../parts/dialog.tsx';
-import { Field } from '../parts/fields.tsx';
+import { count, duration, plural } from '../format.ts';
+import { DataScope } from '../parts/data-scope.tsx';
+import { DeleteDialog, Dialog } from '../parts/dialog.tsx';
+import { Field, TextArea } from '../parts/fields.tsx';
+import { ActionButton } from '../parts/form.tsx';
 import { Metric } from '../parts/metric.tsx';
-import { Command, Name, Problem, Prose } from '../parts/texts.tsx';
+import { Skeleton } from '../parts/table.tsx';
+import { Command, Name, Prose } from '../parts/texts.tsx';
+import { announce } from '../state/action.ts';
 import { call, shownTopic } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
+import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
 import { go, linkTo, route } from '../state/route.ts';
 import { session, usable } from '../state/session.ts';
@@ -20,20 +25,13 @@ const settingsRefreshMs = 10_000;
 
 export function Queue({ name }: { name: string }) {
   const path = ['queues', name];
-  const { data, error, reload } = useApi<QueueDetail>(path, { everyMs: refreshMs });
-  const [open, setOpen] = useState<'add' | 'purge' | 'delete' | null>(null);
-  const [done, setDone] = useState({ count: 0, text: '' });
-  const { run, isBusy, error: failure } = useAction();
+  const { data } = useApi<QueueDetail>(path, { everyMs: refreshMs });
+  const [open, setOpen] = useDraft<'add' | 'purge' | 'delete' | null>('queue.open', null);
   // An open dialog stays tied to the queue that the user saw, even if it is recreated.
   if (data !== null && open === null) shownTopic.current = { name, id: data.topicId };
+  useEffect(() => () => void (shownTopic.current = null), []);
   const rights = usable(data?.rights);
   const close = () => setOpen(null);
-  const onDone = (text: string) => {
-    setDone({ count: done.count + 1, text });
-    reload();
-  };
-  const setPaused = (isPaused: boolean) => void run(() => call(path, { method: 'PUT', body: { isPaused } })).then(reload);
-  const problem = failure ?? error;
   return (
     <>
       <header class="head">
@@ -55,9 +53,10 @@ export function Queue({ name }: { name: string }) {
             </button>
           )}
           {rights.includes('pause') && (
-            <button type="button" disabled={isBusy} onClick={() => setPaused(data?.paused !== true)}>
-              {data?.paused === true ? 'Resume' : 'Pause'}
-            </button>
+            <ActionButton
+              title={data?.paused === true ? 'Resume' : 'Pause'}
+              onRun={() => call(path, { method: 'PUT', body: { isPaused: data?.paused !== true } })}
+            />
           )}
           {rights.includes('alter-jobs') && (
             <button type="button" class="danger-quiet" onClick={() => setOpen('purge')}>
@@ -71,25 +70,22 @@ export function Queue({ name }: { name: string }) {
           )}
         </div>
       </header>
-      {problem !== null && <Problem text={problem} />}
-      {data !== null && <Counts queue={data} />}
-      {data !== null && <Settings name={name} />}
-      {done.text !== '' && (
-        <p class="note good" role="status">
-          {visibleLine(done.text)}
-        </p>
+      {data === null ? (
+        <Skeleton />
+      ) : (
+        <>
+          <Counts queue={data} />
+          <DataScope>
+            <Settings name={name} />
+          </DataScope>
+          <DataScope>
+            <Jobs key={JSON.stringify([...route.value.query])} queue={name} canAlter={rights.includes('alter-jobs')} />
+          </DataScope>
+        </>
       )}
-      {data !== null && (
-        <Jobs
-          key={JSON.stringify([done.count, ...route.value.query])}
-          queue={name}
-          canAlter={rights.includes('alter-jobs')}
-          onDone={onDone}
-        />
-      )}
-      {open === 'add' && <AddDialog name={name} onDone={onDone} onClose={close} />}
-      {open === 'purge' && <PurgeDialog name={name} onDone={onDone} onClose={close} />}
-      {open === 'delete' && (
+      {data !== null && open === 'add' && <AddDialog name={name} onClose={close} />}
+      {data !== null && open === 'purge' && <PurgeDialog name={name} onClose={close} />}
+      {data !== null && open === 'delete' && (
         <DeleteDialog
           noun="queue"
           name={name}
@@ -98,7 +94,7 @@ export function Queue({ name }: { name: string }) {
         >
           <p>Its jobs, dead letters and settings will be permanently deleted. Stop its workers first.</p>
           {[name, `${name}.schedule`, `dlq.${name}`, `dlq.${name}.redrive`]
-            .filter((topic) => data?.missingTopics?.includes(topic) !== true)
+            .filter((topic) => data.missingTopics?.includes(topic) !== true)
             .map((topic) => (
               <QueueTopicDependents key={topic} queue={name} topic={topic} />
             ))}
@@ -136,8 +132,8 @@ function Counts({ queue }: { queue: QueueDetail }) {
 }
 
 function Settings({ name }: { name: string }) {
-  const { data, error } = useApi<QueueSettings>(['queues', name, 'settings'], { everyMs: settingsRefreshMs });
-  if (data === null) return error === null ? null : <Problem text={error} />;
+  const { data } = useApi<QueueSettings>(['queues', name, 'settings'], { everyMs: settingsRefreshMs });
+  if (data === null) return null;
   const { delivery, storage } = data;
   const { backoff, rateLimit } = delivery ?? {};
   const hidden = 'hidden without DESCRIBE_CONFIGS';
@@ -172,13 +168,12 @@ function Settings({ name }: { name: string }) {
 
 interface DialogProps {
   readonly name: string;
-  readonly onDone: (text: string) => void;
   readonly onClose: () => void;
 }
 
-function AddDialog({ name, onDone, onClose }: DialogProps) {
-  const [value, setValue] = useState('');
-  const [options, setOptions] = useState({ jobId: '', key: '', delay: '' });
+function AddDialog({ name, onClose }: DialogProps) {
+  const [value, setValue] = useDraft('queue.value', '');
+  const [options, setOptions] = useDraft('queue.options', { jobId: '', key: '', delay: '' });
   const fieldOf = (option: keyof typeof options) => ({
     value: options[option],
     onText: (text: string) => setOptions({ ...options, [option]: text }),
@@ -187,14 +182,18 @@ function AddDialog({ name, onDone, onClose }: DialogProps) {
     const body = { value, ...Object.fromEntries(Object.entries(options).filter(([, text]) => text !== '')) };
     const { id, isDuplicate } = await call<AddedJob>(['queues', name, 'add'], { method: 'POST', body });
     if (isDuplicate) throw new Error(`An earlier job has taken the id ${id}, so nothing was added.`);
-    onDone(`Job ${id} was added.`);
+    announce(`Job ${id} was added.`);
   }
   return (
-    <Dialog title="Add job" action="Add" isReady={value !== ''} onConfirm={add} onClose={onClose}>
-      <label class="field">
-        <span>Data, as JSON</span>
-        <textarea rows={6} spellcheck={false} value={value} onInput={(event) => setValue(event.currentTarget.value)} />
-      </label>
+    <Dialog
+      title="Add job"
+      action="Add"
+      unknownOutcome="The job may have been added."
+      isReady={value !== ''}
+      onConfirm={add}
+      onClose={onClose}
+    >
+      <TextArea label="Data, as JSON" rows={6} value={value} onText={setValue} />
       <Field label="Id" placeholder="generated" {...fieldOf('jobId')} />
       <div class="pair">
         <Field label="Key" placeholder="none" {...fieldOf('key')} />
@@ -204,13 +203,13 @@ function AddDialog({ name, onDone, onClose }: DialogProps) {
   );
 }
 
-function PurgeDialog({ name, onDone, onClose }: DialogProps) {
+function PurgeDialog({ name, onClose }: DialogProps) {
   const [typed, setTyped] = useState('');
   const [scope, setScope] = useState({ repeating: false, dead: false });
   async function purge(): Promise<void> {
     const removed = await call<Record<string, number>>(['queues', name, 'purge'], { method: 'POST', body: { name, ...scope } });
     const total = Object.values(removed).reduce((sum, one) => sum + one, 0);
-    onDone(`Removed ${plural(total, 'job')}.`);
+    announce(`Removed ${plural(total, 'job')}.`);
   }
   return (
     <Dialog title="Purge queue" action="Purge" isDangerous isReady={typed === name} onConfirm={purge} onClose={onClose}>

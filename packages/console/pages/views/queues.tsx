@@ -50,7 +50,7 @@ const refreshMs = 5000;
 
 export function Queues() {
   const { query, sort, offset, search } = useListQuery('name');
-  const { data, error } = useApi<Page<QueueRow>>(['queues'], { query, everyMs: refreshMs });
+  const { data } = useApi<Page<QueueRow>>(['queues'], { query, everyMs: refreshMs, keepsPrevious: true });
   return (
     <>
       <header class="head">
@@ -61,7 +61,6 @@ export function Queues() {
         label="Queues"
         columns={columns}
         sort={sort}
-        error={error}
         rows={data?.items ?? null}
         keyOf={({ name }) => name}
         empty={search === '' ? <NoQueues /> : `No queue matches “${search}”.`}

@@ -2,12 +2,14 @@
 import { useState } from 'preact/hooks';
 import type { ElectionResult, Moves as MovesData, TopicDetail } from '../../src/contract.ts';
 import { bytes, plural, visibleLine } from '../format.ts';
-import { Dialog, useAction } from '../parts/dialog.tsx';
+import { Dialog } from '../parts/dialog.tsx';
 import { ElectionSummary, ElectLeaders } from '../parts/election-dialog.tsx';
 import { Field } from '../parts/fields.tsx';
+import { ActionButton } from '../parts/form.tsx';
 import { Table, type Column } from '../parts/table.tsx';
-import { Badge, Bar, Problem } from '../parts/texts.tsx';
+import { Badge, Bar } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
 import { linkTo } from '../state/route.ts';
 import { can } from '../state/session.ts';
@@ -16,12 +18,10 @@ type Move = MovesData['moves'][number];
 const refreshMs = 1500;
 
 export function Moves() {
-  const { data, error, reload } = useApi<MovesData>(['moves'], { everyMs: refreshMs });
-  const [isMoving, setIsMoving] = useState(false);
+  const { data } = useApi<MovesData>(['moves'], { everyMs: refreshMs });
+  const [isMoving, setIsMoving] = useDraft('reassign.isMoving', false);
   const [election, setElection] = useState<ElectionResult | null>(null);
-  const { run, isBusy, error: failure } = useAction();
   const mayAlter = can('alterCluster');
-  const change = (action: () => Promise<unknown>) => void run(action).then(reload);
   return (
     <>
       <header class="head">
@@ -33,41 +33,29 @@ export function Moves() {
         )}
         {mayAlter && data !== null && (
           <div class="buttons">
-            <button
-              type="button"
-              disabled={isBusy}
-              onClick={() => change(() => call(['balance'], { method: 'PUT', body: { isPaused: !data.isPaused } }))}
-            >
-              {data.isPaused ? 'Resume balancing' : 'Pause balancing'}
-            </button>
+            <ActionButton
+              title={data.isPaused ? 'Resume balancing' : 'Pause balancing'}
+              onRun={() => call(['balance'], { method: 'PUT', body: { isPaused: !data.isPaused } })}
+            />
             <button type="button" onClick={() => setIsMoving(true)}>
               Reassign partitions
             </button>
             <ElectLeaders onResult={setElection} />
             {data.moves.length > 0 && (
-              <button
-                type="button"
-                class="danger-quiet"
-                disabled={isBusy}
-                onClick={() => change(() => call(['moves'], { method: 'DELETE' }))}
-              >
-                Cancel all
-              </button>
+              <ActionButton title="Cancel all" class="danger-quiet" onRun={() => call(['moves'], { method: 'DELETE' })} />
             )}
           </div>
         )}
       </header>
       {election !== null && <ElectionSummary result={election} />}
-      {failure !== null && <Problem text={failure} />}
       <Table
         label="Reassignments"
-        columns={mayAlter ? [...columns, cancelColumn(change)] : columns}
+        columns={mayAlter ? [...columns, cancelColumn] : columns}
         rows={data?.moves ?? null}
         keyOf={({ topic, partition }) => `${topic}-${partition}`}
-        error={error}
         empty="No reassignments are in progress. The balancer starts them when a broker joins, leaves or is overloaded."
       />
-      {isMoving && <ReassignDialog onClose={() => setIsMoving(false)} reload={reload} />}
+      {isMoving && <ReassignDialog onClose={() => setIsMoving(false)} />}
     </>
   );
 }
@@ -97,29 +85,24 @@ const columns: readonly Column<Move>[] = [
   },
 ];
 
-function cancelColumn(change: (action: () => Promise<unknown>) => void): Column<Move> {
-  return {
-    id: 'cancel',
-    title: '',
-    cell: ({ topic, partition }) => (
-      <button
-        type="button"
-        class="small"
-        onClick={() => change(() => call(['moves'], { method: 'DELETE', query: { topic, partition } }))}
-      >
-        Cancel
-      </button>
-    ),
-  };
-}
+const cancelColumn: Column<Move> = {
+  id: 'cancel',
+  title: '',
+  cell: ({ topic, partition }) => (
+    <ActionButton title="Cancel" class="small" onRun={() => call(['moves'], { method: 'DELETE', query: { topic, partition } })} />
+  ),
+};
 
-function ReassignDialog({ onClose, reload }: { onClose: () => void; reload: () => void }) {
-  const [topic, setTopic] = useState('');
-  const [partitions, setPartitions] = useState('');
-  const [to, setTo] = useState('');
+function ReassignDialog({ onClose }: { onClose: () => void }) {
+  const [topic, setTopic] = useDraft('reassign.topic', '');
+  const [partitions, setPartitions] = useDraft('reassign.partitions', '');
+  const [to, setTo] = useDraft('reassign.to', '');
   const brokers = numbersOf(to);
   const chosen = numbersOf(partitions);
-  const { data } = useApi<TopicDetail>(topic === '' ? null : ['topics', topic]);
+  const { data } = useApi<Pick<TopicDetail, 'replicationFactor'>>(topic === '' ? null : ['topics', topic], {
+    // The user may not have finished typing the name.
+    recover: ({ isRejection }) => (isRejection ? { replicationFactor: 0 } : null),
+  });
   const before = data?.replicationFactor ?? 0;
   const isLess = brokers !== null && brokers.length > 0 && brokers.length < before;
   return (
@@ -131,7 +114,6 @@ function ReassignDialog({ onClose, reload }: { onClose: () => void; reload: () =
       onConfirm={async () => {
         const some = chosen === null || chosen.length === 0 ? {} : { partitions: chosen };
         await call(['moves'], { method: 'POST', body: { topic, to: brokers, ...some } });
-        reload();
       }}
     >
       <Field label="Topic" value={topic} onText={setTopic} />

@@ -29,7 +29,7 @@ const refreshMs = 5000;
 
 export function Schemas() {
   const { query, sort, offset, search } = useListQuery('name');
-  const { data, error } = useApi<Page<SubjectRow>>(['subjects'], { query, everyMs: refreshMs });
+  const { data } = useApi<Page<SubjectRow>>(['subjects'], { query, everyMs: refreshMs, keepsPrevious: true });
   return (
     <>
       <header class="head">
@@ -40,7 +40,6 @@ export function Schemas() {
         label="Subjects"
         columns={columns}
         sort={sort}
-        error={error}
         rows={data?.items ?? null}
         keyOf={({ name }) => name}
         empty={

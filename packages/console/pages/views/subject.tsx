@@ -4,11 +4,14 @@ import { useState } from 'preact/hooks';
 import { indentedJson } from '@jackdaw/base/json-text';
 import type { NewSchema, SchemaCheck, SubjectDetail } from '../../src/contract.ts';
 import { plural, visible } from '../format.ts';
-import { useAction } from '../parts/dialog.tsx';
-import { Select } from '../parts/fields.tsx';
+import { Select, TextArea } from '../parts/fields.tsx';
+import { Form } from '../parts/form.tsx';
+import { Skeleton } from '../parts/table.tsx';
 import { Badge, Copy, Name, Problem } from '../parts/texts.tsx';
 import { foldUnchanged, lineDiff } from '../schemas/line-diff.ts';
+import { useAction } from '../state/action.ts';
 import { call } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
 import { changeQuery, linkTo, route } from '../state/route.ts';
 import { session } from '../state/session.ts';
@@ -17,8 +20,8 @@ import { nameOfType } from './schemas.tsx';
 type Version = SubjectDetail['versions'][number];
 
 export function Subject({ name }: { name: string }) {
-  const { data, error, reload } = useApi<SubjectDetail>(['subjects', name]);
-  const [isEditing, setIsEditing] = useState(false);
+  const { data } = useApi<SubjectDetail>(['subjects', name]);
+  const [isEditing, setIsEditing] = useDraft('schema.isEditing', false);
   const latest = data?.versions[0];
   const mayChange = session.value?.isReadOnly === false;
   return (
@@ -42,7 +45,7 @@ export function Subject({ name }: { name: string }) {
           </div>
         )}
       </header>
-      {error !== null && <Problem text={error} />}
+      {data === null && <Skeleton />}
       {isEditing && latest !== undefined && (
         <NewVersion
           name={name}
@@ -51,7 +54,6 @@ export function Subject({ name }: { name: string }) {
           onDone={() => {
             setIsEditing(false);
             changeQuery({ version: null, to: null });
-            reload();
           }}
         />
       )}
@@ -145,31 +147,24 @@ interface NewVersionProps {
 }
 
 function NewVersion({ name, latest, onClose, onDone }: NewVersionProps) {
-  const [text, setText] = useState(indentedJson(latest.text));
+  const [text, setText] = useDraft('schema.text', indentedJson(latest.text));
   const [checked, setChecked] = useState<{ readonly text: string; readonly result: SchemaCheck } | null>(null);
-  const { run, isBusy, error } = useAction();
+  const action = useAction({ title: 'Register', unknownOutcome: 'The schema may have been registered.' });
   const body: NewSchema = { text, type: latest.type, references: latest.references };
   const result = checked?.text === text ? checked.result : null;
+  async function submit(): Promise<void> {
+    if (result?.isCompatible !== true) {
+      const check = await call<SchemaCheck>(['subjects', name, 'check'], { method: 'POST', body, isHarmless: true });
+      setChecked({ text, result: check });
+      return;
+    }
+    await call(['subjects', name, 'versions'], { method: 'POST', body });
+    onDone();
+  }
   return (
-    <form
-      class="panel"
-      onSubmit={(event) => {
-        event.preventDefault();
-        void run(async () => {
-          if (result?.isCompatible !== true) {
-            setChecked({ text, result: await call<SchemaCheck>(['subjects', name, 'check'], { method: 'POST', body }) });
-            return;
-          }
-          await call(['subjects', name, 'versions'], { method: 'POST', body });
-          onDone();
-        });
-      }}
-    >
-      <label class="field">
-        <span>Schema</span>
-        <textarea rows={20} spellcheck={false} value={text} onInput={(event) => setText(event.currentTarget.value)} />
-      </label>
-      {error !== null && <Problem text={error} />}
+    <Form class="panel" action={action} onSubmit={submit}>
+      <TextArea label="Schema" rows={20} value={text} onText={setText} />
+      {action.error !== null && <Problem text={action.error} />}
       {result !== null && (
         <div role="status">
           <Badge tone={result.isCompatible ? 'good' : 'bad'}>{result.isCompatible ? 'Compatible' : 'Not compatible'}</Badge>
@@ -179,13 +174,13 @@ function NewVersion({ name, latest, onClose, onDone }: NewVersionProps) {
         </div>
       )}
       <div class="actions">
-        <button type="button" onClick={onClose}>
+        <button type="button" disabled={action.isBusy} onClick={onClose}>
           Cancel
         </button>
-        <button type="submit" class="primary" disabled={isBusy}>
+        <button type="submit" class="primary" disabled={action.isBusy}>
           {result?.isCompatible === true ? 'Register' : 'Check'}
         </button>
       </div>
-    </form>
+    </Form>
   );
 }

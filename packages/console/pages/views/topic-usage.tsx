@@ -49,7 +49,7 @@ const columns: readonly Column<TopicUserRow>[] = [
 
 export function TopicUsage({ name }: { name: string }) {
   const { query, sort, offset } = useListQuery('lastUse', true);
-  const { data, error } = useApi<TopicUsagePage>(['topics', name, 'usage'], { query, everyMs: refreshMs });
+  const { data } = useApi<TopicUsagePage>(['topics', name, 'usage'], { query, everyMs: refreshMs, keepsPrevious: true });
   return (
     <>
       {data !== null && <Coverage usage={data} />}
@@ -58,7 +58,6 @@ export function TopicUsage({ name }: { name: string }) {
         label="Producers and readers"
         columns={columns}
         sort={sort}
-        error={error}
         rows={data?.items ?? null}
         keyOf={keyOf}
         empty="The brokers know of no producer or reader."
@@ -70,8 +69,8 @@ export function TopicUsage({ name }: { name: string }) {
 
 export function DeletionWarnings({ name }: { name: string }) {
   const query = { sort: 'lastUse', descending: true, limit: maxMentionedUsers + 1 };
-  const { data, error } = useApi<TopicUsagePage>(['topics', name, 'usage'], { query });
-  if (data === null) return <p class="quiet">{error === null ? 'Checking who uses it…' : 'It is unknown who uses it.'}</p>;
+  const { data, status } = useApi<TopicUsagePage>(['topics', name, 'usage'], { query });
+  if (data === null) return <p class="quiet">{status === 'loading' ? 'Checking who uses it…' : 'It is unknown who uses it.'}</p>;
   return (
     <>
       <Dependents subject="It" dependents={data.dependents} />

@@ -1,17 +1,19 @@
 // The page for one topic, with tabs for messages (the default), partitions, groups, usage, history, configuration and changes.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import type { PartitionProgress, TopicDetail, TopicLag } from '../../src/contract.ts';
 import { bytes, plural, visibleLine } from '../format.ts';
 import { ConfigTable } from '../parts/config-table.tsx';
+import { DataScope } from '../parts/data-scope.tsx';
 import { DeleteDialog, Dialog } from '../parts/dialog.tsx';
 import { Field, Tabs } from '../parts/fields.tsx';
 import { Figure } from '../parts/figure.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
 import { TimeLag } from '../parts/lag.tsx';
-import { Table, type Column } from '../parts/table.tsx';
+import { Skeleton, Table, type Column } from '../parts/table.tsx';
 import { Badge, Name, Problem } from '../parts/texts.tsx';
 import { TrimTopic } from '../parts/trim-dialog.tsx';
 import { call, shownTopic } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { overview } from '../state/live.ts';
 import { useApi } from '../state/query.ts';
 import { go, linkTo } from '../state/route.ts';
@@ -28,7 +30,7 @@ import { PendingRecords } from './pending-records.tsx';
 const refreshMs = 3000;
 
 export function Topic({ name, part }: { name: string; part: string }) {
-  const { data, error, reload } = useApi<TopicDetail>(['topics', name], { everyMs: refreshMs });
+  const { data } = useApi<TopicDetail>(['topics', name], { everyMs: refreshMs });
   const firstId = useRef<string | null>(null);
   const id = (firstId.current ??= data?.id ?? null);
   useEffect(() => {
@@ -55,10 +57,16 @@ export function Topic({ name, part }: { name: string; part: string }) {
           <a href={linkTo(['topics'])}>Topics</a> <span class="quiet">/</span> <Name text={name} />
         </h1>
         {data !== null && <Summary topic={data} />}
-        {data !== null && <Actions topic={data} reload={reload} />}
+        {data !== null && <Actions topic={data} />}
       </header>
       <Tabs label={`Sections of topic ${name}`} tabs={tabs} current={part} />
-      {data === null && error !== null ? <Problem text={error} /> : <Part name={name} part={part} topic={data} />}
+      {data === null ? (
+        <Skeleton />
+      ) : (
+        <DataScope>
+          <Part name={name} part={part} topic={data} />
+        </DataScope>
+      )}
     </>
   );
 }
@@ -87,16 +95,24 @@ function Summary({ topic }: { topic: TopicDetail }) {
   );
 }
 
-function Part({ name, part, topic }: { name: string; part: string; topic: TopicDetail | null }) {
+function Part({ name, part, topic }: { name: string; part: string; topic: TopicDetail }) {
   switch (part) {
     case 'messages':
-      return <Messages topic={name} partitions={topic?.partitions ?? 0} mayWrite={usable(topic?.rights).includes('write')} />;
+      // The records are not polled, so the key drops them when the user's permissions change.
+      return (
+        <Messages
+          key={topic.rights.join()}
+          topic={name}
+          partitions={topic.partitions}
+          mayWrite={usable(topic.rights).includes('write')}
+        />
+      );
     case 'produce':
-      return <Produce topic={name} partitions={topic?.partitions ?? 0} />;
+      return <Produce topic={name} partitions={topic.partitions} />;
     case 'waiting':
-      return <PendingRecords topic={name} mayWrite={usable(topic?.rights).includes('write')} />;
+      return <PendingRecords topic={name} mayWrite={usable(topic.rights).includes('write')} />;
     case 'dead-letters':
-      return <DeadLetterTab key={name} topic={name} canRedrive={topic !== null && session.value?.isReadOnly === false} />;
+      return <DeadLetterTab key={name} topic={name} canRedrive={session.value?.isReadOnly === false} />;
     case 'groups':
       return <ReadingGroups name={name} topic={topic} />;
     case 'usage':
@@ -106,7 +122,7 @@ function Part({ name, part, topic }: { name: string; part: string; topic: TopicD
     case 'audit':
       return <AuditSearch resource={`topic:${name}`} />;
     case 'configuration':
-      return <ConfigTable path={['topics', name, 'config']} mayChange={usable(topic?.rights).includes('alter-configs')} />;
+      return <ConfigTable path={['topics', name, 'config']} mayChange={usable(topic.rights).includes('alter-configs')} />;
     default:
       return <Partitions topic={topic} />;
   }
@@ -147,15 +163,8 @@ const partitionColumns: readonly Column<PartitionRow>[] = [
   { id: 'bytes', title: 'Size', isNumber: true, cell: (row) => <Figure value={row.bytes} format={bytes} /> },
 ];
 
-function Partitions({ topic }: { topic: TopicDetail | null }) {
-  return (
-    <Table
-      label="Partitions"
-      columns={partitionColumns}
-      rows={topic?.partitionList ?? null}
-      keyOf={({ partition }) => partition}
-    />
-  );
+function Partitions({ topic }: { topic: TopicDetail }) {
+  return <Table label="Partitions" columns={partitionColumns} rows={topic.partitionList} keyOf={({ partition }) => partition} />;
 }
 
 const groupColumns: readonly Column<TopicDetail['groups'][number] & PartitionProgress>[] = [
@@ -172,23 +181,15 @@ const groupColumns: readonly Column<TopicDetail['groups'][number] & PartitionPro
   { id: 'time', title: 'Time lag', isNumber: true, cell: TimeLag },
 ];
 
-function ReadingGroups({ name, topic }: { name: string; topic: TopicDetail | null }) {
+function ReadingGroups({ name, topic }: { name: string; topic: TopicDetail }) {
   const { data } = useApi<TopicLag>(['topics', name, 'lag'], { everyMs: refreshMs });
   const progress = new Map(data?.groups.map((group) => [group.id, group]));
-  const rows = topic?.groups.map((group) => ({ lagSeconds: null, warnings: [], ...progress.get(group.id), ...group }));
-  return (
-    <Table
-      label="Groups"
-      columns={groupColumns}
-      rows={rows ?? null}
-      keyOf={({ id }) => id}
-      empty="No group consumes this topic."
-    />
-  );
+  const rows = topic.groups.map((group) => ({ lagSeconds: null, warnings: [], ...progress.get(group.id), ...group }));
+  return <Table label="Groups" columns={groupColumns} rows={rows} keyOf={({ id }) => id} empty="No group consumes this topic." />;
 }
 
-function Actions({ topic, reload }: { topic: TopicDetail; reload: () => void }) {
-  const [open, setOpen] = useState<'partitions' | 'delete' | null>(null);
+function Actions({ topic }: { topic: TopicDetail }) {
+  const [open, setOpen] = useDraft<'partitions' | 'delete' | null>('topic.open', null);
   const close = () => setOpen(null);
   const { name } = topic;
   return (
@@ -198,13 +199,13 @@ function Actions({ topic, reload }: { topic: TopicDetail; reload: () => void }) 
           Add partitions
         </button>
       )}
-      {usable(topic.rights).includes('delete') && <TrimTopic topic={name} reload={reload} />}
+      {usable(topic.rights).includes('delete') && <TrimTopic topic={name} />}
       {usable(topic.rights).includes('delete') && (
         <button type="button" class="danger-quiet" onClick={() => setOpen('delete')}>
           Delete
         </button>
       )}
-      {open === 'partitions' && <AddPartitions topic={topic} onClose={close} reload={reload} />}
+      {open === 'partitions' && <AddPartitions topic={topic} onClose={close} />}
       {open === 'delete' && (
         <DeleteDialog
           noun="topic"
@@ -231,8 +232,8 @@ function Actions({ topic, reload }: { topic: TopicDetail; reload: () => void }) 
   );
 }
 
-function AddPartitions({ topic, onClose, reload }: { topic: TopicDetail; onClose: () => void; reload: () => void }) {
-  const [total, setTotal] = useState(String(topic.partitions + 1));
+function AddPartitions({ topic, onClose }: { topic: TopicDetail; onClose: () => void }) {
+  const [total, setTotal] = useDraft('topic.total', String(topic.partitions + 1));
   return (
     <Dialog
       title={`Add partitions to ${visibleLine(topic.name)}`}
@@ -241,7 +242,6 @@ function AddPartitions({ topic, onClose, reload }: { topic: TopicDetail; onClose
       onClose={onClose}
       onConfirm={async () => {
         await call(['topics', topic.name, 'partitions'], { method: 'POST', body: { count: Number(total) } });
-        reload();
       }}
     >
       <Field

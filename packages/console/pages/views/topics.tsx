@@ -1,14 +1,14 @@
 // The list of topics. The server searches, sorts and pages it, so it stays fast with 10,000 topics.
-import { useState } from 'preact/hooks';
 import type { NewTopic, Page, TopicRow } from '../../src/contract.ts';
 import { bytes, count, plural, short, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
-import { Field, Select } from '../parts/fields.tsx';
+import { Field, Select, TextArea } from '../parts/fields.tsx';
 import { Figure } from '../parts/figure.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
 import { Badge, Command, Name, type Tone } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
+import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
 import { changeQuery, go, linkTo, route } from '../state/route.ts';
 import { can, session } from '../state/session.ts';
@@ -120,7 +120,7 @@ const unusedTimes = [
 
 export function Topics() {
   const unusedFor = route.value.query.get('unusedFor') ?? '';
-  const [isCreating, setIsCreating] = useState(false);
+  const [isCreating, setIsCreating] = useDraft('topic.isCreating', false);
   return (
     <>
       <header class="head">
@@ -149,8 +149,12 @@ function TopicTable({ unusedFor }: { unusedFor: string }) {
   const { query, sort, offset, search } = useListQuery('name');
   // A search or a filter is about single topics, so it lists those of a queue separately.
   const filters = { unusedFor, foldQueues: search === '' && unusedFor === '' };
-  const { data: loaded, error } = useApi<Page<TopicRow>>(['topics'], { query: { ...query, ...filters }, everyMs: refreshMs });
-  const data = unusedFor !== '' && error !== null ? null : loaded;
+  const { data: loaded, status } = useApi<Page<TopicRow>>(['topics'], {
+    query: { ...query, ...filters },
+    everyMs: refreshMs,
+    keepsPrevious: true,
+  });
+  const data = unusedFor !== '' && status === 'stale' ? null : loaded;
   const hasQueues = data?.items.some(({ folded }) => folded !== undefined) === true;
   const empty = unusedFor === '' ? <NoTopics /> : 'No topic is known to be unused for that long.';
   return (
@@ -159,7 +163,6 @@ function TopicTable({ unusedFor }: { unusedFor: string }) {
         label="Topics"
         columns={columns}
         sort={sort}
-        error={error}
         rows={data?.items ?? null}
         keyOf={({ name }) => name}
         empty={search === '' ? empty : `No topic matches “${search}”.`}
@@ -180,10 +183,10 @@ function NoTopics() {
 }
 
 function CreateTopic({ onClose }: { onClose: () => void }) {
-  const [name, setName] = useState('');
-  const [partitions, setPartitions] = useState('');
-  const [replicas, setReplicas] = useState('');
-  const [configs, setConfigs] = useState('');
+  const [name, setName] = useDraft('topic.name', '');
+  const [partitions, setPartitions] = useDraft('topic.partitions', '');
+  const [replicas, setReplicas] = useDraft('topic.replicas', '');
+  const [configs, setConfigs] = useDraft('topic.configs', '');
   async function create(): Promise<void> {
     const body: NewTopic = {
       name,
@@ -201,17 +204,14 @@ function CreateTopic({ onClose }: { onClose: () => void }) {
         <Field label="Partitions" value={partitions} onText={setPartitions} placeholder="default" inputMode="numeric" />
         <Field label="Replicas" value={replicas} onText={setReplicas} placeholder="default" inputMode="numeric" />
       </div>
-      <label class="field">
-        <span>Configuration</span>
-        <textarea
-          rows={3}
-          spellcheck={false}
-          placeholder={'retention.ms=7d\ncleanup.policy=compact'}
-          value={configs}
-          onInput={(event) => setConfigs(event.currentTarget.value)}
-        />
-        <small>One key=value per line. Omitted configs use the cluster defaults.</small>
-      </label>
+      <TextArea
+        label="Configuration"
+        rows={3}
+        placeholder={'retention.ms=7d\ncleanup.policy=compact'}
+        value={configs}
+        onText={setConfigs}
+        hint="One key=value per line. Omitted configs use the cluster defaults."
+      />
     </Dialog>
   );
 }

@@ -15,7 +15,7 @@ const openStates: ReadonlySet<string> = new Set(['Ongoing', 'PrepareCommit', 'Pr
 
 export function Transactions() {
   const { query, sort, offset, search } = useListQuery('state', true);
-  const { data, error, reload } = useApi<Page<TransactionRow>>(['transactions'], { query, everyMs: refreshMs });
+  const { data } = useApi<Page<TransactionRow>>(['transactions'], { query, everyMs: refreshMs, keepsPrevious: true });
   const [aborted, setAborted] = useState<TransactionRow | null>(null);
   return (
     <>
@@ -27,7 +27,6 @@ export function Transactions() {
         label="Transactions"
         columns={columnsFor(can('alterCluster') ? setAborted : null)}
         sort={sort}
-        error={error}
         rows={data?.items ?? null}
         keyOf={({ id }) => id}
         empty={search === '' ? 'There are no transactions yet.' : `No transactional id matches “${search}”.`}
@@ -41,7 +40,6 @@ export function Transactions() {
           onClose={() => setAborted(null)}
           onConfirm={async () => {
             await call(['transactions', aborted.id, 'abort'], { method: 'POST', body: {} });
-            reload();
           }}
         >
           <p>

@@ -5,9 +5,9 @@ import { count, plural, visibleLine } from '../format.ts';
 import { MessageList } from '../messages/message-list.tsx';
 import { LiveOwners } from '../parts/live-reset.tsx';
 import { CopyDialog, SkipDialog, WaitingNote, type Selection } from '../parts/skip-dialogs.tsx';
-import { Command, Empty, Name, Problem } from '../parts/texts.tsx';
+import { Command, Empty, Name } from '../parts/texts.tsx';
 import { clusterCommand, quoted } from '../state/command.ts';
-import { useApi } from '../state/query.ts';
+import { reloadAll, useApi } from '../state/query.ts';
 import { linkTo, route } from '../state/route.ts';
 import { session } from '../state/session.ts';
 
@@ -31,23 +31,23 @@ export function UnreadRecords({ id }: { id: string }) {
   const [dialog, setDialog] = useState<{ kind: 'copy' | 'skip'; selection: Selection } | null>(null);
   const [outcome, setOutcome] = useState<string | null>(null);
   const [live, setLive] = useState<LiveReport | undefined>();
-  const { data: group, reload: reloadGroup } = useApi<GroupDetail>(['groups', id], { everyMs: refreshMs });
+  const { data: group, status } = useApi<GroupDetail>(['groups', id], { everyMs: refreshMs });
   // The records are not polled, so that they stay in place while the user reads them.
-  const unread = useApi<UnreadPage>(['groups', id, 'unread'], { query: { topic, partition, limit: limits[step] } });
-  const page = unread.data;
+  const unread = useApi<UnreadPage>(['groups', id, 'unread'], {
+    query: { topic, partition, limit: limits[step] },
+    everyMs: null,
+    keepsPrevious: true,
+  });
+  const page = status === 'gone' || status === 'forbidden' ? null : unread.data;
   const current = group?.offsets.find((row) => row.topic === topic && String(row.partition) === partition);
   const isWaiting = current?.warnings.includes('slow') === true;
   const [hasMoved, setHasMoved] = useState(false);
   useEffect(() => setHasMoved(false), [page]);
   useEffect(() => {
-    if (page !== null && current !== undefined && !unread.isLoading) setHasMoved(current.committed !== page.committed);
+    if (page !== null && current !== undefined && unread.status === 'current') setHasMoved(current.committed !== page.committed);
   }, [group]);
   const isReadOnly = session.value?.isReadOnly !== false;
   const maySkip = !isReadOnly && group?.rights.includes('read') === true;
-  function reload(): void {
-    unread.reload();
-    reloadGroup();
-  }
   function open(kind: 'copy' | 'skip', selection: Selection): void {
     setOutcome(null);
     setLive(undefined);
@@ -86,7 +86,7 @@ export function UnreadRecords({ id }: { id: string }) {
           {page !== null && <span>end offset {page.end}</span>}
         </p>
         <div class="buttons">
-          <button type="button" onClick={reload}>
+          <button type="button" onClick={reloadAll}>
             Refresh
           </button>
         </div>
@@ -97,7 +97,6 @@ export function UnreadRecords({ id }: { id: string }) {
         </p>
       )}
       <LiveOwners report={live} />
-      {unread.error !== null && <Problem text={unread.error} />}
       {hasMoved && (
         <p class="note warn" role="status">
           The group's offset has moved to {current?.committed ?? 'none'} since these records were loaded. Refresh to see its next
@@ -140,10 +139,7 @@ export function UnreadRecords({ id }: { id: string }) {
             setOutcome(text);
             setLive(report);
           }}
-          onClose={() => {
-            setDialog(null);
-            reload();
-          }}
+          onClose={() => setDialog(null)}
         />
       )}
     </>
