@@ -150,8 +150,8 @@ export class Connection {
    * the first one after ApiVersions.
    */
   #securityHint(): string {
-    const { tls, sasl } = this.#options;
-    if (this.#pending.size === 0) return '';
+    const { tls, sasl, isPreauthenticated } = this.#options;
+    if (this.#pending.size === 0 || isPreauthenticated) return '';
     if (this.#versions.size === 0)
       return tls === undefined ? '; the listener may require TLS, which this client does not use' : '';
     return sasl === undefined && !this.#hasServedRequest ? '; the listener may require SASL, which this client does not use' : '';

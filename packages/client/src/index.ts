@@ -152,7 +152,7 @@ export {
   type UnreadRecords,
 } from './admin/unread-records.ts';
 export { PageReader, type PageReaderOptions } from './redrive/page-reader.ts';
-export { previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
+export { findMissingUnits, previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
 export {
   applyTrim,
   deliveryDelayKey,
@@ -334,6 +334,8 @@ export {
 export { listOverdueQueues, overdueQueueWarning } from './admin/overdue-queues.ts';
 export { cronMisreadingOf } from './cron-misreading.ts';
 export {
+  checkNewUserName,
+  createUser,
   deleteUser,
   importUsers,
   listUsers,
@@ -362,6 +364,7 @@ export {
 } from './admin/topics.ts';
 export {
   abortHangingTransaction,
+  abortTransaction,
   describeProducers,
   describeTransaction,
   fenceProducer,

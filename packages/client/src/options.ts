@@ -35,6 +35,8 @@ export interface ClientOptions {
   readonly clientId?: string;
   /** The broker that gets all admin requests while it is live, so that this client and that broker see each change at once. */
   readonly adminBrokerId?: number;
+  /** True if the platform's sockets are authenticated links inside the cluster, so that errors must not suggest TLS or SASL. */
+  readonly isPreauthenticated?: boolean;
   /** The timeout for establishing a TCP or TLS connection. Default 10 s. */
   readonly connectTimeoutMs?: number;
   /**
@@ -66,6 +68,7 @@ export interface ResolvedOptions {
   readonly bootstrap: readonly Address[];
   readonly clientId: string;
   readonly adminBrokerId: number | undefined;
+  readonly isPreauthenticated: boolean;
   readonly connectTimeoutMs: number;
   readonly connectAttemptDelayMs: number | undefined;
   readonly requestTimeoutMs: number;
@@ -85,6 +88,7 @@ export function resolveOptions(options: ClientOptions): ResolvedOptions {
     bootstrap: parseBootstrap(options.bootstrapServers),
     clientId: options.clientId ?? 'jackdaw',
     adminBrokerId: options.adminBrokerId,
+    isPreauthenticated: options.isPreauthenticated ?? false,
     connectTimeoutMs: options.connectTimeoutMs ?? 10_000,
     connectAttemptDelayMs: options.connectAttemptDelayMs,
     requestTimeoutMs: options.requestTimeoutMs ?? 30_000,

@@ -20,6 +20,7 @@ interface RecordedRoute {
 /** The console records these routes itself, because to a broker they are ordinary produces and fetches. */
 export const recordedRoutes: ReadonlyMap<string, RecordedRoute> = new Map<string, RecordedRoute>([
   ['GET /topics/:name/download', { action: 'ExportRecords', resourceType: 'topic' }],
+  ['GET /topics/:name/record', { action: 'ExportRecords', resourceType: 'topic' }],
   ['POST /topics/:name/messages', { action: 'ProduceRecord', resourceType: 'topic', operation: 'WRITE' }],
   ['POST /topics/:name/resend', { action: 'ResendRecords', resourceType: 'topic', fields: ['to'] }],
   ['POST /topics/:name/redrive', { action: 'RedriveDeadLetters', resourceType: 'topic' }],

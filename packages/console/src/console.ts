@@ -122,6 +122,7 @@ export class Console {
       clients: new UserClients(host, 'jackdaw-console'),
       producers: new UserProducers({ deliveryTimeoutMs, isolatesRejections: true }),
       timeline: new Timeline({
+        nodeId: host.nodeId,
         wallMs: () => host.clock.wallMs(),
         silentSince: (brokerId) => host.silentSince(brokerId),
         isSecret: (type, key) => host.isSecret(type, key),

@@ -95,7 +95,7 @@ export interface SessionState {
 
 /** The sessions that began on other brokers. */
 export interface PeerSessions {
-  /** Returns null if the session has ended or the broker is unreachable. */
+  /** Returns null if the session has ended. If the broker is unreachable, `end` rejects, and the other actions return null. */
   query(brokerId: number, secret: string, action: SessionAction): Promise<SessionState | null>;
 }
 
@@ -209,6 +209,10 @@ export interface ConsoleHost {
   mayDo(user: ConsoleUser): MayDo;
   /** Like `mayDo`, but denials are logged and counted. Use it for checks that decide a request's outcome. */
   authorize(user: ConsoleUser): MayDo;
+  /** Whether the user may perform the operation on at least one resource of this type. */
+  mayDoSomewhere(user: ConsoleUser, operation: number, resourceType: number): boolean;
+  /** Returns the SASL mechanisms that this broker's client listeners or its console accept. */
+  acceptedMechanisms(): ReadonlySet<string>;
   /** Whether users must authenticate. */
   readonly hasUsers: boolean;
   /**
@@ -252,6 +256,8 @@ export interface RestorePointsQuery {
   /** The newest point to list, by number or by time. The number Infinity stands for the newest in the store. */
   readonly last: { readonly point: number } | { readonly atMs: number };
   readonly limit: number;
+  /** If set, each point says whether it has this topic. */
+  readonly topic: string | null;
 }
 
 export type DecodeResult =

@@ -6,19 +6,27 @@ import { AclOperation, AclResource, type AclOperationName, type AclResourceName 
 import { ApiError } from '@jackdaw/http';
 import type { TimelineEvent } from './contract.ts';
 import type { ConsoleHost, ConsoleUser } from './host.ts';
+import { resourcesOf } from './timeline/event-resources.ts';
 
 export interface Permissions {
   onCluster(operation: AclOperationName): boolean;
   on(resource: AclResourceName, name: string, operation: AclOperationName): boolean;
+  /** Whether the operation is allowed on at least one resource of this type. */
+  onSome(resource: AclResourceName, operation: AclOperationName): boolean;
   /** Like `on`, but denials are logged and counted. Use it for checks that decide a request's outcome. */
   authorize(resource: AclResourceName, name: string, operation: AclOperationName): boolean;
   /** Throws CLUSTER_AUTHORIZATION_FAILED if the operation is denied. */
   expectOnCluster(operation: AclOperationName): void;
 }
 
-/** Whether the user may see a timeline event. Config and quota changes contain values, so they also require DESCRIBE_CONFIGS. */
-export function canSeeEvent(rights: Permissions, { kind }: Pick<TimelineEvent, 'kind'>): boolean {
-  return (kind !== 'config-changed' && kind !== 'quotas-changed') || rights.onCluster('DESCRIBE_CONFIGS');
+/**
+ * Whether a user with DESCRIBE on the cluster may see a timeline event. An event about a topic or a group needs the ACL that
+ * Kafka's API for the same information needs.
+ */
+export function canSeeEvent(rights: Permissions, event: Pick<TimelineEvent, 'kind' | 'text'>): boolean {
+  const hasValues = event.kind === 'config-changed' || event.kind === 'quotas-changed';
+  if (hasValues && !rights.onCluster('DESCRIBE_CONFIGS')) return false;
+  return resourcesOf(event).every(({ type, name }) => rights.on(type, name, hasValues ? 'DESCRIBE_CONFIGS' : 'DESCRIBE'));
 }
 
 const clusterName = 'kafka-cluster';
@@ -37,6 +45,7 @@ export function permissionsOf(host: ConsoleHost, user: ConsoleUser, onDenied?: (
     on,
     authorize,
     onCluster,
+    onSome: (resource, operation) => host.mayDoSomewhere(user, AclOperation[operation], AclResource[resource]),
     expectOnCluster: (operation) => {
       if (authorize('CLUSTER', clusterName, operation)) return;
       const { type, name } = user.principal;

@@ -16,6 +16,7 @@ class Cluster {
   readonly #brokers = new Map<number, BrokerState>();
   readonly #topics = new Map<string, TopicState & { readonly partitions: Map<number, PartitionState> }>();
   readonly timeline = new Timeline({
+    nodeId: 4,
     wallMs: () => this.now,
     silentSince: (id) => this.silent.get(id) ?? null,
     isSecret: (_type, key) => key.endsWith('password'),

@@ -150,6 +150,7 @@ export class UserClients {
       bootstrapServers: `broker-${nodeId}:1`,
       clientId: this.#clientId,
       adminBrokerId: nodeId,
+      isPreauthenticated: true,
       platform,
       codecs,
       requestTimeoutMs,

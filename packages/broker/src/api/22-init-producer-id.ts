@@ -31,13 +31,13 @@ function initTransactions(
   request: InitProducerIdRequest & { transactionalId: string },
   { version, connection }: RequestContext,
 ): Promise<InitProducerIdResponseDraft> | InitProducerIdResponseDraft {
-  const { transactionalId, producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request;
+  const { transactionalId, producerId, producerEpoch, transactionTimeoutMs: timeoutMs, abortsStartTimeMs } = request;
   const shard = broker.transactions.shardOf(transactionalId);
   if (isError(shard)) return failed(shard);
   const expected = producerId === -1 ? null : { producerId, producerEpoch };
   return new Promise((resolve) => {
     shard.initProducerId(
-      { transactionalId, timeoutMs, expected, user: connection.owner },
+      { transactionalId, timeoutMs, expected, user: connection.owner, ...(abortsStartTimeMs >= 0 && { abortsStartTimeMs }) },
       broker.transactions.now(),
       (response) => {
         const errorCode = fencedFor(response.errorCode, { version, firstVersion: firstVersionWithFenced });

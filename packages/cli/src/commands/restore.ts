@@ -1,5 +1,6 @@
 /** `jackdaw restore`: restores one node of a new cluster from a backup, or one topic into a running cluster. */
 import { pointOptions, skipDamagedOption } from '../backup/backup-source.ts';
+import { devBackupSettings } from '../backup/dev-settings.ts';
 import { restoreNode } from '../backup/restore-node.ts';
 import { restoreTopic } from '../backup/restore-topic.ts';
 import { defineCommand } from '../command.ts';
@@ -8,16 +9,7 @@ import { flag, repeated, text } from '../input/options.ts';
 import { acceptOption } from '../obstacles.ts';
 import { serverOptions } from '../server-config.ts';
 
-const nodeOptions = [
-  'broker-ids',
-  'without-tier',
-  'node-id',
-  'data-dir',
-  'listeners',
-  'advertised-listeners',
-  'join',
-  'instance',
-] as const;
+const nodeOptions = ['broker-ids', 'without-tier', 'node-id', 'listeners', 'advertised-listeners', 'join', 'instance'] as const;
 const topicOptions = ['as', 'topic-config', 'accept'] as const;
 
 export const command = defineCommand({
@@ -31,7 +23,7 @@ export const command = defineCommand({
       .option('accept', acceptOption)
       .option('skip-damaged', skipDamagedOption)
       .option('dry-run', flag('Show what would be restored, without changing anything')),
-  run: (args, context) => {
+  run: async (args, context) => {
     const { topic } = args;
     const misplaced = (topic === undefined ? topicOptions : nodeOptions).find(
       (name) => args[name] !== undefined && args[name] !== false,
@@ -39,6 +31,15 @@ export const command = defineCommand({
     if (misplaced !== undefined) {
       throw new UsageError(`--${misplaced} ${topic === undefined ? 'needs' : 'cannot be combined with'} --topic`);
     }
-    return topic === undefined ? restoreNode(args, context) : restoreTopic(topic, args, context);
+    if (topic === undefined) return await restoreNode(args, context);
+    // With --topic, --data-dir is the directory of a development cluster, as for the `dev` commands.
+    const { 'data-dir': directory, ...topicArgs } = args;
+    const hasSettings = directory === undefined && (args.config ?? args['key-file']) !== undefined;
+    const settings = hasSettings ? [] : await devBackupSettings(directory, context);
+    if (directory !== undefined && settings.length === 0) {
+      const problem = `--data-dir cannot be combined with --topic, unless it is the connected development cluster's directory`;
+      throw new UsageError(problem, "give a broker's configuration with --config");
+    }
+    return await restoreTopic(topic, { ...topicArgs, set: [...settings, ...(args.set ?? [])] }, context);
   },
 });

@@ -4,6 +4,7 @@
 import {
   alterReassignments,
   describeCluster,
+  describeConfigs,
   listReassignments,
   listTopics,
   partitionKey,
@@ -12,6 +13,7 @@ import {
   type PartitionOutcome,
   type TopicPartition,
 } from '@jackdaw/client';
+import { balanceKeys } from '@jackdaw/client/drain';
 import { minIsrByTopic } from '../min-isr.ts';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes, type ExitCode } from '../failure.ts';
@@ -36,7 +38,20 @@ export async function readSituation(cluster: Cluster): Promise<ClusterState> {
     cluster,
     topics.map(({ name }) => name),
   );
-  return { topics: new Map(topics.map((topic) => [topic.name, topic])), brokers, ongoing, minIsr };
+  return {
+    topics: new Map(topics.map((topic) => [topic.name, topic])),
+    brokers,
+    ongoing,
+    minIsr,
+    draining: await readDraining(cluster),
+  };
+}
+
+/** Empty on Apache Kafka, and for a user who may not describe the cluster's configs. */
+async function readDraining(cluster: Cluster): Promise<number[]> {
+  const [defaults] = await describeConfigs(cluster.probing(), [{ type: 'broker', name: '' }], { keys: [balanceKeys.drain] });
+  const ids = defaults?.entries.find(({ name }) => name === balanceKeys.drain)?.value ?? '';
+  return ids.match(/\d+/g)?.map(Number) ?? [];
 }
 
 /** Validates and starts the reassignments. With `--watch`, shows their progress until they complete. */

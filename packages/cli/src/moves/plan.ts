@@ -22,6 +22,8 @@ export interface ClusterState {
   readonly ongoing: readonly OngoingReassignment[];
   /** `min.insync.replicas` by topic. */
   readonly minIsr: ReadonlyMap<string, MinIsrSetting>;
+  /** The brokers that are marked for draining, as far as the user may see that. */
+  readonly draining?: readonly number[];
 }
 
 /** A parsed partition argument, such as "orders", "orders:0" or "orders:0,2". */
@@ -137,7 +139,7 @@ export function checkMoves(moves: readonly Move[], situation: ClusterState, { ma
   );
 }
 
-function expectLiveBrokers(moves: readonly Move[], { brokers }: ClusterState): void {
+function expectLiveBrokers(moves: readonly Move[], { brokers, draining = [] }: ClusterState): void {
   const newcomers = new Set(moves.flatMap(({ from, to }) => to.filter((id) => !from.includes(id))));
   const known = new Map(brokers.map((broker) => [broker.nodeId, broker]));
   const live = brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
@@ -149,6 +151,10 @@ function expectLiveBrokers(moves: readonly Move[], { brokers }: ClusterState): v
     if (known.get(id)?.isFenced === true) {
       const hint = `start it first, or choose from ${live.join(', ')}`;
       throw new CommandError('BROKER_NOT_AVAILABLE', `broker ${id} is down and cannot receive replicas`, { hint });
+    }
+    if (draining.includes(id)) {
+      const hint = `choose another broker, or cancel the drain with \`jackdaw broker drain ${id} --cancel\``;
+      throw new CommandError('BROKER_DRAINING', `broker ${id} is marked for draining, and cannot receive replicas`, { hint });
     }
   }
 }

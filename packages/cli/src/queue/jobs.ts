@@ -37,6 +37,13 @@ export function unchangedError(action: JobAction, { id, state }: QueueJob): Comm
   return new CommandError('INVALID_JOB_STATE', `cannot ${action} "${id}": ${explainUnchanged(action, state)}`);
 }
 
+/** Applies the action to exactly this job, and throws if the job has moved on. */
+export async function alterJob(jobs: JobAdmin, action: JobAction, job: QueueJob): Promise<void> {
+  if (await jobs.alterAt(action, job.record)) return;
+  const reason = (await jobs.explainUnchanged(action, job)) ?? explainUnchanged(action, job.state);
+  throw new CommandError('INVALID_JOB_STATE', `cannot ${action} "${job.id}": ${reason}`);
+}
+
 export function positionOf({ record: { topic, partition, offset } }: QueueJob): string {
   return `${topic} ${partition}:${offset}`;
 }

@@ -72,7 +72,8 @@ async function findIdleRemovals(cluster: Cluster, resource: ConfigResource, valu
     .map((key) => `${owner} has no override of ${key}, so there is none to remove`);
 }
 
-function findMissingUnits(values: Values): string[] {
+/** Returns a warning for each retention time that was probably meant in another unit than milliseconds. */
+export function findMissingUnits(values: Values): string[] {
   return ['retention.ms', 'log.retention.ms'].flatMap((key) => {
     const ms = Number(values.get(key) ?? -1);
     if (ms < 0 || ms >= minPlausibleRetentionMs) return [];

@@ -177,6 +177,28 @@ export function fenceProducer(cluster: Cluster, transactionalId: string, transac
   });
 }
 
+/**
+ * Aborts the transaction that began at `startedMs`, and fences its producer. Returns false, and changes nothing, if that
+ * transaction is no longer open. Jackdaw's coordinator checks this atomically. With Apache Kafka, a short race remains.
+ */
+export async function abortTransaction(cluster: Cluster, transactionalId: string, startedMs: number): Promise<boolean> {
+  const current = await describeTransaction(cluster, transactionalId);
+  if (current.state !== 'Ongoing' || current.startedMs !== startedMs) return false;
+  const draft = {
+    transactionalId,
+    transactionTimeoutMs: current.timeoutMs,
+    producerId: -1,
+    producerEpoch: -1,
+    abortsStartTimeMs: startedMs,
+  };
+  return await atCoordinator(cluster, transactionalId, async (nodeId) => {
+    const { errorCode } = await cluster.callNode(nodeId, apis.initProducerId, draft);
+    if (errorCode === ErrorCode.INVALID_TXN_STATE) return false;
+    expectSuccess(errorCode);
+    return true;
+  });
+}
+
 function atCoordinator<T>(cluster: Cluster, transactionalId: string, call: (nodeId: number) => Promise<T>): Promise<T> {
   return cluster.retrying(
     async () => {

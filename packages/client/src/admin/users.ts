@@ -63,13 +63,37 @@ export async function listUsers(cluster: Cluster, names?: readonly string[]): Pr
 }
 
 /** Creates the user or changes its password. Kafka allows one mechanism per user in a request, so this sends one request each. */
-export async function setPassword(cluster: Cluster, name: string, given: NewPassword): Promise<void> {
-  for (const mechanism of given.mechanisms) {
+export function setPassword(cluster: Cluster, name: string, given: NewPassword): Promise<void> {
+  return upsertCredentials(cluster, name, given, { isNew: false });
+}
+
+/** Throws DUPLICATE_RESOURCE if the user exists. Jackdaw's controller checks that atomically, which Apache Kafka cannot. */
+export async function createUser(cluster: Cluster, name: string, given: NewPassword): Promise<void> {
+  if ((await listUsers(cluster, [name])).length > 0)
+    throw new KafkaError(ErrorCode.DUPLICATE_RESOURCE, `user "${name}" already exists`);
+  await upsertCredentials(cluster, name, given, { isNew: true });
+}
+
+/** Returns why the name of a new user is almost certainly a mistake, or null. Brokers accept any name, as Kafka does. */
+export function checkNewUserName(name: string): { readonly problem: string; readonly remedy: string } | null {
+  if (name !== name.trim())
+    return { problem: `the name ${JSON.stringify(name)} begins or ends with a space`, remedy: 'remove the space' };
+  if (!name.startsWith('User:')) return null;
+  return { problem: `"${name}" would become User:${name} in ACLs`, remedy: `omit the User: prefix: ${name.slice(5)}` };
+}
+
+async function upsertCredentials(
+  cluster: Cluster,
+  name: string,
+  given: NewPassword,
+  { isNew }: { isNew: boolean },
+): Promise<void> {
+  for (const [index, mechanism] of given.mechanisms.entries()) {
     const { password, iterations } = given;
     const salt = randomBytes(24);
     const salted = await saltedPassword(mechanism, password, { salt, iterations });
     const upsertion = { name, mechanism: mechanisms[mechanism], iterations, salt, saltedPassword: salted };
-    const outcomes = await alter(cluster, { deletions: [], upsertions: [upsertion] });
+    const outcomes = await alter(cluster, { deletions: [], upsertions: [upsertion], createsUsers: isNew && index === 0 });
     for (const { error } of outcomes) if (error !== undefined) throw error;
   }
 }
@@ -118,6 +142,7 @@ export async function importUsers(
 
 interface Alteration {
   readonly deletesWholeUsers?: boolean;
+  readonly createsUsers?: boolean;
   readonly deletions: { readonly name: string; readonly mechanism: number }[];
   readonly upsertions: {
     readonly name: string;

@@ -18,6 +18,8 @@ export interface HealthFacts extends Omit<HealthSurvey, 'reliableNodes' | 'quoru
   readonly partitions: PartitionProblems;
   /** The log directories of the brokers that give no report, as far as they are known in another way. */
   readonly olderDirectories?: ReadonlyMap<number, NodeReport['directories']>;
+  /** The brokers that are marked for draining and have no replicas left, if that is known. */
+  readonly drainedBrokers?: readonly number[];
 }
 
 const lowDiskFraction = 0.1;
@@ -133,7 +135,13 @@ function* nodeFindings(facts: HealthFacts): Generator<HealthFinding> {
   }
   const down = downBrokers(facts);
   for (const sick of sickBrokers) yield degraded('sick_broker', sick.brokerId, sickBrokerText(sick), remedyFor(sick, facts));
-  for (const id of down) yield degraded('broker_down', id, `broker ${id} is offline`, 'restart it, or reassign its replicas');
+  for (const id of down) {
+    const isDrained = facts.drainedBrokers?.includes(id) === true;
+    const remedy = isDrained
+      ? `it is drained, so remove it with \`jackdaw broker remove ${id}\``
+      : 'restart it, or reassign its replicas';
+    yield degraded('broker_down', id, `broker ${id} is offline`, remedy);
+  }
   for (const id of offlineControllers ?? []) {
     yield degraded('voter_down', id, `controller ${id} is down`, 'start it, or check its link to the active controller');
   }

@@ -8,7 +8,7 @@ import type { DeadLetterRange, DeadLetterTopic } from '../redrive/dead-letter-to
 import { errorDetailsOf, parseDeadLetter } from '../redrive/dead-letter.ts';
 import { clampRanges, type OffsetRange } from '../redrive/offset-ranges.ts';
 import type { PageRecord } from '../redrive/page-reader.ts';
-import { discardDeadLetters, redrive, type SendRecord } from '../redrive/redrive.ts';
+import { discardDeadLetters, redrive, writeEntry, type SendRecord } from '../redrive/redrive.ts';
 import { filterOf, matches, offsetsToSearch, partitionsToSearch, readRanges, toJob } from './job-store.ts';
 import type { JobAction, JobPosition, JobQuery, JobScan, JobStore, JobTopic, QueueJob } from './job-store.ts';
 
@@ -66,6 +66,16 @@ export class DeadJobs implements JobStore {
     const { deadLetters, send } = this.#options;
     const selection = deadLetters.remaining([{ partition: record.partition, from: record.offset, to: record.offset + 1 }]);
     return selection.length > 0 && (await withClaim(deadLetters, record, send, () => this.#apply(action, selection)));
+  }
+
+  /** Throws unless the user may discard the dead jobs. Kafka cannot validate a write, so this writes an entry without effect. */
+  async expectWritable(): Promise<void> {
+    const { deadLetters, reader, send } = this.#options;
+    if (deadLetters.count === 0) return;
+    const { log } = deadLetters;
+    await log.createTopic(reader.cluster);
+    await writeEntry(log.claimEntryOf({ partition: 0, offset: 0, id: 'access-check', isReleased: true }), send);
+    await log.refresh();
   }
 
   purge(): Promise<number> {

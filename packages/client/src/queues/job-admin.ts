@@ -32,6 +32,8 @@ export interface JobAdminOptions extends Partial<PageReaderOptions> {
   readonly send: SendRecord;
   /** Longer values, keys and ids are truncated. By default, none is. */
   readonly maxTextBytes?: number;
+  /** The queue's topics that a list of all states leaves out, such as those that the user may not read. */
+  readonly omittedTopics?: readonly string[];
 }
 
 export interface JobPageQuery extends Pick<JobQuery, 'limit' | 'state' | 'key'> {
@@ -177,12 +179,23 @@ export class JobAdmin {
     return await (job === undefined ? this.#alterAt(action, record, queued) : this.#alterJob(action, job, queued));
   }
 
+  /** Explains why `alterAt` had no effect on a job, whose state may have changed since the user saw it. */
+  async explainUnchanged(action: JobAction, { id, record }: Pick<QueueJob, 'id' | 'record'>): Promise<string | null> {
+    const job = (await this.list({ id, record, limit: 1 }))[0] ?? (await this.findToAlter(action, id)) ?? (await this.find(id));
+    if (job === null) return null;
+    if (isSamePosition(job.record, record) || job.state === 'finished') return explainUnchanged(action, job.state);
+    return `the job is now ${job.state === 'backoff' ? 'in its backoff' : job.state}, so nothing was changed`;
+  }
+
   /** Removes the jobs that are waiting, in their backoff or delayed, and on request the repeating and the dead ones. */
   async purge({ repeating = false, dead = false, validateOnly = false } = {}): Promise<PurgedJobs> {
     const none = { waiting: 0, delayed: 0, repeating: 0, dead: 0 };
     const queued = await this.#openQueued();
     await checkPurge(this.#cluster, queued.topic, dead ? 'deadLetters' : 'scheduledJobs');
+    // The dead jobs go last, so a missing ACL for them must be found before any other job is removed.
+    const deadJobs = dead ? await this.#openDead() : null;
     if (validateOnly) return none;
+    await deadJobs?.expectWritable();
     // Follow the direction in which jobs move, so that one that comes due meanwhile is removed from the job topic.
     const store = await this.#openScheduled();
     const holder = store && (await findIdHolder(this.#cluster, store.topic));
@@ -333,7 +346,8 @@ export class JobAdmin {
 
   #topicsOf(state: JobState | undefined): string[] {
     const { topic, scheduleTopic, deadLetterTopic } = this.#names;
-    if (state === undefined) return [topic, scheduleTopic, deadLetterTopic];
+    if (state === undefined)
+      return [topic, scheduleTopic, deadLetterTopic].filter((one) => this.#options.omittedTopics?.includes(one) !== true);
     if (state === 'delayed' || state === 'repeating') return [scheduleTopic];
     return state === 'dead' ? [deadLetterTopic] : [topic];
   }

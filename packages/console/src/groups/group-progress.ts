@@ -35,7 +35,8 @@ export async function withProgress({ withClient }: Call, detail: BasicDetail): P
     const isBeyondEnd = row.committed !== null && offsetsBeyondEnd !== null && offsetsBeyondEnd > 0;
     return { ...row, ...(isBeyondEnd && { end: Math.max(0, row.committed - offsetsBeyondEnd) }), lagSeconds, warnings };
   });
-  return { ...detail, ...progressOf(lag ?? undefined), offsets };
+  const protectedOffsets = lag?.protectedOffsets ?? [];
+  return { ...detail, ...progressOf(lag ?? undefined), offsets, ...(protectedOffsets.length > 0 && { protectedOffsets }) };
 }
 
 export function progressOf(lag: GroupLag | undefined): GroupProgress {

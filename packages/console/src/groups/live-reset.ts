@@ -50,6 +50,7 @@ export async function liveReportOf(
     fallbacks: reset.fallbacks.map(({ topic, partition, newOffset: after }) => ({ topic, partition, before: null, after })),
     effects: liveResetEffects(reset),
     protection: reset.protectedUntilMs === null ? null : protectionText('the new offsets', reset.protectedUntilMs),
+    ...(reset.protectedUntilMs !== null && { protectedUntilMs: reset.protectedUntilMs }),
     owners: owners.map((one) => ({ ...one, text: partitionOwnerText(one) })),
   };
 }

@@ -28,7 +28,7 @@ export interface DownloadRequest {
 /** The maximum number of characters buffered for sending. */
 const maxText = 1024 * 1024;
 /** The maximum length of one record as JSON, in characters. */
-const maxDownloadedRecordText = 6 * limitTable.httpDataBytes.value;
+export const maxDownloadedRecordText = 6 * limitTable.httpDataBytes.value;
 const deletedText = 'records are missing, starting with this one, because they were deleted during the download';
 const contentTypes = { ndjson: 'application/x-ndjson; charset=utf-8', csv: 'text/csv; charset=utf-8' } as const;
 /** Excel reads a CSV file as UTF-8 only if it starts with this mark. */

@@ -5,7 +5,9 @@ import { maxOf } from '@jackdaw/base';
 import {
   alterQuotas,
   checkAcl,
+  checkNewUserName,
   createAcls,
+  createUser,
   deleteAcls,
   deleteUser,
   fetchAclObstacle,
@@ -19,8 +21,9 @@ import {
   type QuotaEntity,
 } from '@jackdaw/client';
 import { AclOperation, AclResource, type AclOperationName, type AclResourceName } from '@jackdaw/protocol';
-import { badRequest, type Fields, fieldsOf, notFound, optionalText, secretOf, textOf, writeJson } from '@jackdaw/http';
-import type { AclRow, QuotaRow, UserRow } from '../contract.ts';
+import { ApiError, badRequest, type Fields, fieldsOf, notFound, optionalText, secretOf, textOf, writeJson } from '@jackdaw/http';
+import type { AclRow, DeletedUser, QuotaRow, SavedUser, UserRow } from '../contract.ts';
+import { orUnknown } from '../groups/group-progress.ts';
 import { responseSent, type Call, type Route } from '../http/call.ts';
 import { expectSuccess } from './topics.ts';
 
@@ -71,34 +74,22 @@ export const accessRoutes: readonly Route[] = [
       return { users: users.map(({ name, mechanisms }): UserRow => ({ name, mechanisms: Object.keys(mechanisms) })) };
     },
   },
-  {
-    method: 'POST',
-    path: '/users',
-    fields: ['name', 'password', 'mechanism'],
-    handle: async ({ withClient, body }): Promise<UserRow> => {
-      const fields = fieldsOf(body);
-      const [name, password] = [textOf(fields, 'name'), secretOf(fields, 'password')];
-      const requested = optionalText(fields, 'mechanism') ?? 'SCRAM-SHA-512';
-      const mechanism = scramMechanismNames.find((one) => one === requested);
-      if (mechanism === undefined)
-        throw badRequest(`unsupported mechanism ${requested}; supported mechanisms are ${scramMechanismNames.join(' and ')}`);
-      await withClient((cluster) => setPassword(cluster, name, { password, mechanisms: [mechanism], iterations }));
-      return { name, mechanisms: [mechanism] };
-    },
-  },
+  { method: 'POST', path: '/users', fields: ['name', 'password', 'mechanism', 'isNew'], handle: saveUser },
   { method: 'POST', path: '/users/password', fields: ['name', 'password'], handle: changePassword },
   {
     method: 'DELETE',
     path: '/users',
     fields: ['name', 'mechanisms'],
-    handle: async ({ withClient, body }) => {
+    handle: async ({ withClient, body }): Promise<DeletedUser> => {
       const name = textOf(fieldsOf(body), 'name');
-      await withClient(async (cluster) => {
+      return await withClient(async (cluster) => {
         const [user] = await listUsers(cluster, [name]);
         if (user === undefined) throw notFound(`user ${name} not found`);
+        // List the ACLs first, because users who delete themselves can send no further request.
+        const acls = await orUnknown(listAcls(cluster.probing(), { principal: `User:${name}` }));
         expectSuccess([await deleteUser(cluster, user)]);
+        return { name, remainingAcls: acls?.length ?? null };
       });
-      return { name };
     },
   },
   {
@@ -126,10 +117,16 @@ export const accessRoutes: readonly Route[] = [
     path: '/quotas',
     fields: ['entity', 'quotas'],
     handle: async ({ withClient, body }) => {
-      const entity = entityOf(fieldsOf(body));
+      const fields = fieldsOf(body);
+      const entity = entityOf(fields);
+      const shown = fields['quotas'] === undefined ? null : fieldsOf(fields['quotas'], 'quotas');
       await withClient(async (cluster) => {
         const found = (await listQuotas(cluster)).find((one) => isSameEntity(one.entity, entity));
         if (found === undefined) throw notFound('no quota was found for this entity; nothing was deleted');
+        if (shown !== null && Object.entries(found.values).some(([key, value]) => shown[key] !== value)) {
+          const message = `the quotas of this entity are now ${JSON.stringify(found.values)}; nothing was deleted`;
+          throw new ApiError(409, 'QUOTA_CHANGED', message);
+        }
         expectSuccess([
           await alterQuotas(cluster, entity, Object.fromEntries(Object.keys(found.values).map((key) => [key, null]))),
         ]);
@@ -138,6 +135,25 @@ export const accessRoutes: readonly Route[] = [
     },
   },
 ];
+
+async function saveUser({ host, rights, withClient, body }: Call): Promise<SavedUser> {
+  rights.expectOnCluster('ALTER');
+  const fields = fieldsOf(body);
+  const [name, password] = [textOf(fields, 'name'), secretOf(fields, 'password')];
+  const { isNew = false } = fields;
+  if (typeof isNew !== 'boolean') throw badRequest('isNew must be true or false');
+  const requested = optionalText(fields, 'mechanism') ?? (isNew ? null : 'SCRAM-SHA-512');
+  const mechanisms = scramMechanismNames.filter((one) => one === (requested ?? one));
+  if (mechanisms.length === 0)
+    throw badRequest(`unsupported mechanism ${requested}; supported mechanisms are ${scramMechanismNames.join(' and ')}`);
+  const mistake = host.cluster().access.users.has(name) ? null : checkNewUserName(name);
+  if (mistake !== null) throw badRequest(`${mistake.problem}; ${mistake.remedy}`);
+  await withClient((cluster) => (isNew ? createUser : setPassword)(cluster, name, { password, mechanisms, iterations }));
+  const accepted = host.acceptedMechanisms();
+  if (mechanisms.some((mechanism) => accepted.has(mechanism))) return { name, mechanisms };
+  const problem = `${name} cannot log in with this password yet, because no listener accepts ${mechanisms.join(' or ')}`;
+  return { name, mechanisms, warning: `${problem}; see sasl.enabled.mechanisms` };
+}
 
 /**
  * Changes the password for all of the user's mechanisms, so that the old one stops working. As in Kafka, this requires ALTER on

@@ -1,14 +1,23 @@
 /**
- * The route that names stuck groups, queues without workers and new dead letters for the overview. It is not part of the
- * overview's feed, which all users share, because its result depends on the user's ACLs.
+ * The route that names stuck groups, queues without workers, new dead letters and other problems for the overview. It is not
+ * part of the overview's feed, which all users share, because its result depends on the user's ACLs.
  */
-import { defaultStuckAfterMs, describeGroupLag, describeShareBacklog, listGroupLags, listOffsets } from '@jackdaw/client';
+import {
+  defaultStuckAfterMs,
+  describeBackup,
+  describeGroupLag,
+  describeShareBacklog,
+  listGroupLags,
+  listOffsets,
+} from '@jackdaw/client';
 import type { LagStatus } from '@jackdaw/client';
 import { wholeIn } from '@jackdaw/http';
+import { apis } from '@jackdaw/protocol';
 import type { Attention, DeadLetterSummary, StalledGroup } from '../contract.ts';
 import { orUnknown } from '../groups/group-progress.ts';
 import { VisibleLag } from '../groups/visible-lag.ts';
 import type { Call, Route } from '../http/call.ts';
+import { maxSurveyAgeMs } from './broker-rows.ts';
 import { withDeadLetters } from './dead-letters.ts';
 
 const maxGroups = 5;
@@ -26,7 +35,10 @@ export const attentionRoutes: readonly Route[] = [
       const stuckAfterMs = wholeIn(call.query, 'stuckAfterMs', { min: 1, max: 2 ** 31, fallback: defaultStuckAfterMs });
       await call.stats.whenListed();
       const queuesWithoutWorkers = await queuesWithoutWorkersOf(call);
+      const [backupProblems, damagedPartitions] = await Promise.all([backupProblemsOf(call), damagedPartitionsOf(call)]);
       return {
+        ...(backupProblems.length > 0 && { backupProblems }),
+        ...(damagedPartitions.length > 0 && { damagedPartitions }),
         stalledGroups: await stalledGroupsOf(call, stuckAfterMs),
         ...(await deadLettersOf(call)),
         ...(queuesWithoutWorkers.length > 0 && { queuesWithoutWorkers }),
@@ -34,6 +46,24 @@ export const attentionRoutes: readonly Route[] = [
     },
   },
 ];
+
+async function backupProblemsOf({ rights, withClient }: Call): Promise<readonly string[]> {
+  if (!rights.onCluster('DESCRIBE')) return [];
+  return (await withClient((cluster) => orUnknown(describeBackup(cluster.probing()))))?.problems ?? [];
+}
+
+/** The survey that all users share names no topics, so the brokers that have found damage are asked again as this user. */
+async function damagedPartitionsOf({ host, rights, withClient }: Call): Promise<NonNullable<Attention['damagedPartitions']>> {
+  if (!rights.onCluster('DESCRIBE')) return [];
+  const reports = [...(host.health.latest(maxSurveyAgeMs)?.reports ?? [])].filter(([, { damage }]) => damage.length > 0);
+  const found = reports.map(async ([brokerId]) => {
+    const report = await withClient((cluster) =>
+      orUnknown(cluster.callNode(brokerId, apis.describeHealth, { wantsAddressCheck: false })),
+    );
+    return { brokerId, names: report?.damage.flatMap(({ names }) => names) ?? [] };
+  });
+  return (await Promise.all(found)).filter(({ names }) => names.length > 0);
+}
 
 /**
  * Whether a group is making no progress. Groups without members count too, because a consumer that crashes in a loop is a member

@@ -9,6 +9,9 @@ import type { ClusterStats } from '../stats/cluster-stats.ts';
 import type { PartitionCounts } from '../stats/partition-counts.ts';
 import type { BrokerStats } from '../stats/stats.ts';
 
+/** An older health survey is discarded. */
+export const maxSurveyAgeMs = 15_000;
+
 /** The parts of the console that the broker table and the overview are computed from. */
 export interface OverviewSources {
   readonly host: ConsoleHost;
@@ -19,22 +22,28 @@ export interface OverviewSources {
 export function brokerRows({ host, stats, counts }: OverviewSources): BrokerRow[] {
   const { leaderId, voters } = host.quorum();
   const draining = new Set(host.draining());
+  const unreachable = unreachableBrokersOf(host);
   return [...host.cluster().brokers.values()]
     .sort((a, b) => a.brokerId - b.brokerId)
     .map((broker): BrokerRow => {
       const known = stats.brokers.get(broker.brokerId);
       const reported = known?.stats;
+      const { leaders, replicas } = counts.ofBroker(broker.brokerId);
+      const isUnreachable = !broker.fenced && unreachable.includes(broker.brokerId);
       return {
         id: broker.brokerId,
         ...endpointOf(broker, host.shownListener),
         rack: broker.rack,
-        state: stateOf(broker, draining),
+        state: isUnreachable ? 'offline' : stateOf(broker, draining),
+        ...(isUnreachable && { isUnreachable }),
+        ...(draining.has(broker.brokerId) && { drain: replicas === 0 ? 'done' : host.areMovesPaused() ? 'paused' : 'moving' }),
         ...faultOf(broker, reported),
         isController: broker.brokerId === leaderId,
         isVoter: voters.includes(broker.brokerId),
         version: reported?.version ?? null,
         startedAt: reported?.startedAt ?? null,
-        ...counts.ofBroker(broker.brokerId),
+        leaders: isUnreachable ? 0 : leaders,
+        replicas,
         bytes: reported?.bytes ?? 0,
         disk: reported === undefined || reported.diskTotal === 0 ? null : diskOf(reported),
         failedDirectories: reported?.failedDirectories ?? [],
@@ -43,6 +52,12 @@ export function brokerRows({ host, stats, counts }: OverviewSources): BrokerRow[
         produceMs: reported === undefined || reported.produceMs < 0 ? null : reported.produceMs,
       };
     });
+}
+
+/** Only a controller fences brokers. While there is none, the metadata lists a dead broker as a live leader. */
+function unreachableBrokersOf(host: ConsoleHost): readonly number[] {
+  const survey = host.health.latest(maxSurveyAgeMs);
+  return survey === null || (survey.hasController && host.quorum().leaderId !== null) ? [] : survey.unreachableBrokers;
 }
 
 /** Rounds free space down to 0.1% of the disk. Otherwise every small write would push an update to all pages. */

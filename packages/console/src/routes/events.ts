@@ -2,7 +2,7 @@
  * The event stream that pushes the overview, timeline events, chart points and partition changes to a page. The user's ACLs are
  * checked again for each event.
  */
-import type { Timer } from '@jackdaw/base';
+import { setRepeating, type Timer } from '@jackdaw/base';
 import { badRequest, isOn, openEventStream, type EventStream } from '@jackdaw/http';
 import type { ConsoleEvent } from '../contract.ts';
 import type { ClusterChange } from '../host.ts';
@@ -13,6 +13,8 @@ import { cellsOf } from './partitions.ts';
 
 /** The maximum number of topics that one page may follow. */
 const maxTopics = 500;
+/** A browser hides the stream's keep-alive comments from the page, so a page needs an event to notice a silent broker. */
+const heartbeatIntervalMs = 2_000;
 
 export const eventRoutes: readonly Route[] = [
   {
@@ -49,6 +51,7 @@ class PageFeed {
       this.#send({ type: 'backlog', data: timeline.events.filter((event) => canSeeEvent(rights, event)) });
     }
     this.#stops = [
+      ...(isOn(query, 'heartbeat') ? [this.#startHeartbeats()] : []),
       ...(this.#topics.size > 0 ? [changes.onChange((change) => this.#onChange(change))] : []),
       ...(rights.onCluster('DESCRIBE')
         ? [
@@ -66,6 +69,14 @@ class PageFeed {
   close(): void {
     this.#timer?.cancel();
     for (const stop of this.#stops) stop();
+  }
+
+  /** Returns a function that stops them. */
+  #startHeartbeats(): () => void {
+    const send = (): void => this.#send({ type: 'heartbeat', data: null });
+    send();
+    const timer = setRepeating(this.#call.host.scheduler, heartbeatIntervalMs, send);
+    return () => timer.cancel();
   }
 
   #send({ type, data }: ConsoleEvent): void {

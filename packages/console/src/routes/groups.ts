@@ -34,6 +34,7 @@ import {
   type ClusterState,
   type Fields,
 } from '@jackdaw/http';
+import { redriveLogOf } from '@jackdaw/protocol';
 import type {
   GroupDetail,
   GroupRow,
@@ -45,12 +46,13 @@ import type {
 } from '../contract.ts';
 import type { ClusterStats, KnownGroup } from '../stats/cluster-stats.ts';
 import type { Call, Route } from '../http/call.ts';
-import { lagsOf, progressOf, withProgress, type BasicDetail } from '../groups/group-progress.ts';
+import { lagsOf, orUnknown, progressOf, withProgress, type BasicDetail } from '../groups/group-progress.ts';
 import { liveFields, liveReportOf, liveSettingsOf } from '../groups/live-reset.ts';
 import { planExactReset, planReset, withRemedy } from '../groups/offset-reset.ts';
 import { locksOf, membersOf, shareGroupOf, sumOf } from '../groups/share-groups.ts';
 import { VisibleLag } from '../groups/visible-lag.ts';
 import { expectAllApplied } from '../partial-failure.ts';
+import { withDeadLetters } from './dead-letters.ts';
 import { expectOffsetsAlone, offsetsByPartition } from './previewed-offsets.ts';
 import { expectSuccess } from './topics.ts';
 
@@ -254,15 +256,27 @@ function totalsOf(
   };
 }
 
-async function shareDetailOf({ host, stats, rights, name: id }: Call, listed: VisibleLag): Promise<ShareDetail> {
+async function shareDetailOf(call: Call, listed: VisibleLag): Promise<ShareDetail> {
+  const { host, stats, rights, name: id } = call;
   const topic = host.deadLetterTopicOf(id);
   const isShown = topic !== null && rights.on('TOPIC', topic, 'DESCRIBE');
   const partitions = (await stats.sharePartitionsOf(id)).filter((one) => rights.on('TOPIC', one.topic, 'DESCRIBE'));
   return {
     ...host.shareDeliveryOf(id),
-    deadLetters: isShown ? { topic, records: stats.topics.totalsOf(topic).records, offline: listed.offlineIn(topic).size } : null,
+    deadLetters: isShown ? await deadLettersOf(call, topic, listed) : null,
     ...locksOf(partitions, host.clock.wallMs()),
   };
+}
+
+async function deadLettersOf(call: Call, topic: string, listed: VisibleLag): Promise<ShareDetail['deadLetters']> {
+  const totals = { topic, records: call.stats.topics.totalsOf(topic).records, offline: listed.offlineIn(topic).size };
+  // A request to an offline partition would be retried until its deadline.
+  const isReadable = [topic, redriveLogOf(topic)].every(
+    (one) => call.rights.on('TOPIC', one, 'READ') && listed.offlineIn(one).size === 0,
+  );
+  if (totals.records === 0 || !isReadable || call.host.cluster().topicByName(topic) === null) return totals;
+  const pending = await orUnknown(withDeadLetters({ ...call, name: topic }, ({ count }) => Promise.resolve(count)));
+  return pending === null ? totals : { ...totals, pending };
 }
 
 function groupRights(rights: Call['rights'], id: string): GroupDetail['rights'] {

@@ -8,7 +8,7 @@ import type { BrokerRow, Overview } from '../contract.ts';
 import type { ConsoleHost } from '../host.ts';
 import { noRates } from '../stats/cluster-stats.ts';
 import type { Counts } from '../stats/partition-counts.ts';
-import { brokerRows, type OverviewSources } from './broker-rows.ts';
+import { brokerRows, maxSurveyAgeMs, type OverviewSources } from './broker-rows.ts';
 
 export function overviewOf(parts: OverviewSources): Overview {
   const { host } = parts;
@@ -42,9 +42,8 @@ export function overviewOf(parts: OverviewSources): Overview {
   };
 }
 
-/** How long a survey is used before the next one starts, and before it is discarded. */
+/** How long a survey is used before the next one starts. */
 const surveyIntervalMs = 2_000;
-const maxSurveyAgeMs = 15_000;
 
 /** Surveys the cluster unless that was just done. Resolves to false if there was no need. */
 export async function refreshSurvey({ health }: ConsoleHost): Promise<boolean> {
@@ -78,13 +77,23 @@ function healthOf(
   ];
   const facts: HealthFacts = {
     ...survey,
-    members: { ...survey.members, brokers: brokers.map(({ id, state }) => ({ nodeId: id, isFenced: state === 'offline' })) },
+    members: {
+      ...survey.members,
+      brokers: brokers.map(({ id, state, isUnreachable }) => ({
+        nodeId: id,
+        isFenced: state === 'offline' && isUnreachable !== true,
+      })),
+    },
     hasController: survey.hasController && host.quorum().leaderId !== null,
     sickBrokers,
     partitions,
+    drainedBrokers: brokers.filter(({ drain }) => drain === 'done').map(({ id }) => id),
   };
   const findings = assessHealth(facts);
   const isUnavailable = findings.some(({ impact }) => impact === 'unavailable');
   const verdict = isUnavailable ? 'unavailable' : findings.length > 0 ? 'degraded' : 'healthy';
-  return { verdict, reasons: findings.map(findingText), unknown: unknownFacts({ ...facts, members: survey.members }) };
+  const unknown = unknownFacts({ ...facts, members: survey.members });
+  if (brokers.some(({ isUnreachable }) => isUnreachable))
+    unknown.push('how many partitions are offline: that needs a controller');
+  return { verdict, reasons: findings.map(findingText), unknown };
 }

@@ -251,11 +251,13 @@ function bytesOf({ text, base64 }: Fields, name: string): Uint8Array {
   throw badRequest(`${name} must be {"text": "…"}, {"base64": "…"} or null`);
 }
 
-function headersOf(headers: unknown): { key: string; value: string }[] {
+function headersOf(headers: unknown): { key: string; value: string | Uint8Array | null }[] {
   if (headers === undefined) return [];
   if (!Array.isArray(headers)) throw badRequest('headers must be a list of {"key": "…", "value": "…"}');
   return headers.map((header: unknown) => {
     const fields = fieldsOf(header, 'a header');
-    return { key: textOf(fields, 'key'), value: typeof fields['value'] === 'string' ? fields['value'] : textOf(fields, 'value') };
+    const [key, { value }] = [textOf(fields, 'key'), fields];
+    if (typeof value === 'string' || value === null) return { key, value };
+    return { key, value: bytesOf(fieldsOf(value, "a header's value"), "a header's value") };
   });
 }

@@ -92,6 +92,7 @@ async function mirrorsOf(call: Call): Promise<Mirrors> {
       topic: topic.topic,
       mirror: topic.mirror,
       state: topic.state,
+      ...(call.host.cluster().mirrors.configs.get(topic.mirror)?.get('mirror.state') === 'paused' && { isPaused: true }),
       partitions: topic.partitionCount,
       missing: mirrorLag(topic),
       lagMs: largest(topic, 'lagMs'),

@@ -26,6 +26,7 @@ export const overviewRoutes: readonly Route[] = [
     handle: async (call) => {
       call.rights.expectOnCluster('DESCRIBE');
       await Promise.all([call.stats.whenKnown(), call.counts.whenKnown()]);
+      if (call.host.quorum().leaderId === null) await refreshSurvey(call.host);
       return { brokers: brokerRows(call) };
     },
   },

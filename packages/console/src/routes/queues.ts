@@ -7,7 +7,6 @@ import {
   deleteQueue,
   describeQueue,
   describeQueueSupport,
-  explainUnchanged,
   filterQueues,
   JobAdmin,
   jobStates,
@@ -21,6 +20,7 @@ import { jobFromJson, JobWriter, type OutgoingJob } from '@jackdaw/queue/writer'
 import type { AddedJob, JobList, Page, QueueDetail, QueueRow } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { withPageMemory } from './dead-letters.ts';
+import { accessOf, unreadableTopicsOf } from './queue-access.ts';
 import { settingsOf } from './queue-settings.ts';
 import { expectTopicId, topicOf } from './topics.ts';
 
@@ -61,13 +61,15 @@ function forQueue(handle: (call: Call) => Promise<unknown>): Route['handle'] {
 async function listQueues(call: Call): Promise<Page<QueueRow>> {
   const { host, rights, withClient } = call;
   const prefix = queueNames('').deadLetterTopic;
-  const candidates = host
+  const withDeadLetters = host
     .deadLetterTopics()
-    .flatMap((topic) => (topic.startsWith(prefix) ? [topic.slice(prefix.length)] : []))
-    .filter(
-      (name) =>
-        host.cluster().topicByName(name) !== null && rights.on('TOPIC', name, 'DESCRIBE') && rights.on('GROUP', name, 'DESCRIBE'),
-    );
+    .flatMap((topic) => (topic.startsWith(prefix) ? [topic.slice(prefix.length)] : []));
+  // A queue stays in the list after its dead-letter topic has been deleted.
+  const known = Array.from(host.cluster().topicsById.values(), ({ name }) => name).filter((name) => host.queueOf(name) === name);
+  const candidates = [...new Set([...withDeadLetters, ...known])].filter(
+    (name) =>
+      host.cluster().topicByName(name) !== null && rights.on('TOPIC', name, 'DESCRIBE') && rights.on('GROUP', name, 'DESCRIBE'),
+  );
   const names = await withClient((cluster) => filterQueues(cluster, candidates));
   const { total, items } = await pageOf(call, names, {
     nameOf: (name) => name,
@@ -106,17 +108,11 @@ async function expectQueue(call: Call): Promise<string> {
 }
 
 async function detailOf(call: Call): Promise<QueueDetail> {
-  const { name, rights } = call;
+  const { name } = call;
   const topicId = await expectQueue(call);
   const [row] = await rowsOf(call, [name]);
   if (row === undefined) throw notFound(`queue ${name} has been deleted`);
-  const isAllowed = {
-    'alter-jobs': rights.on('TOPIC', name, 'READ') && rights.on('GROUP', name, 'READ'),
-    pause: rights.on('GROUP', name, 'ALTER_CONFIGS'),
-    delete: rights.on('TOPIC', name, 'DELETE') && rights.on('GROUP', name, 'DELETE'),
-  };
-  const granted = (['alter-jobs', 'pause', 'delete'] as const).filter((right) => isAllowed[right]);
-  return { ...row, topicId, rights: granted, canAddJobs: rights.on('TOPIC', name, 'WRITE') };
+  return { ...row, topicId, ...accessOf(call) };
 }
 
 async function setPaused(call: Call): Promise<{ name: string; isPaused: boolean }> {
@@ -165,17 +161,16 @@ async function addJob(call: Call): Promise<AddedJob> {
 }
 
 async function listJobs(call: Call): Promise<JobList> {
-  const [id, key, requested, order, cursor] = ['id', 'key', 'state', 'order', 'cursor'].map(
+  const [id, key, requested, order, cursor, record] = ['id', 'key', 'state', 'order', 'cursor', 'record'].map(
     (name) => call.query.get(name) ?? undefined,
   );
   if (order !== undefined && order !== 'newest') throw badRequest(`invalid order=${order.slice(0, 40)}; use newest, or omit it`);
   if (cursor !== undefined && order === undefined) throw badRequest('cursor needs order=newest');
+  if (record !== undefined && id === undefined) throw badRequest('record needs an id');
   if (id !== undefined) {
     if ((key ?? requested ?? cursor) !== undefined) throw badRequest('id cannot be combined with key, state or cursor');
-    return await withJobs(call, maxTextBytes, async (jobs) => {
-      const job = await jobs.find(id);
-      return { jobs: job === null ? [] : await jobs.withTimes([job]), hasMore: false };
-    });
+    const position = record === undefined ? null : parsePosition(record);
+    return await withJobs(call, maxTextBytes, (jobs) => findJob(jobs, id, position));
   }
   const states = order === undefined ? jobStates : [...jobStates, 'finished' as const];
   const state = states.find((one) => one === requested);
@@ -187,6 +182,20 @@ async function listJobs(call: Call): Promise<JobList> {
   }
   const found = await withJobs(call, maxListedTextBytes, (jobs) => jobs.list({ state, key, limit: limit + 1 }));
   return { jobs: found.slice(0, limit), hasMore: found.length > limit };
+}
+
+/** Several jobs can have the same id. Without a `record`, the newest must not hide an older one that has yet to finish. */
+async function findJob(jobs: JobAdmin, id: string, record: JobPosition | null): Promise<JobList> {
+  const job = record === null ? await jobs.find(id) : ((await jobs.list({ id, record, limit: 1 }))[0] ?? null);
+  if (job === null) return { jobs: [], hasMore: false };
+  const [older] = job.state === 'finished' ? await jobs.withTimes(await jobs.list({ id, limit: 1 })) : [];
+  return { jobs: await jobs.withTimes([job]), hasMore: false, ...(older !== undefined && { unfinished: older }) };
+}
+
+function parsePosition(text: string): JobPosition {
+  const [, topic, partition, offset] = /^([^:]+):(\d{1,9}):(\d{1,15})$/.exec(text) ?? [];
+  if (topic === undefined) throw badRequest(`invalid record=${text.slice(0, 60)}; use TOPIC:PARTITION:OFFSET`);
+  return { topic, partition: Number(partition), offset: Number(offset) };
 }
 
 /** `record` selects one of several jobs with the same id, and saves the scan. */
@@ -201,9 +210,11 @@ async function alterJob(call: Call): Promise<{ id: string }> {
       record === undefined
         ? ((await jobs.findToAlter(action, id)) ?? (await jobs.find(id)))
         : ((await jobs.list({ id, record, limit: 1 }))[0] ?? null);
-    if (job === null) throw notFound('job not found; it may have finished or moved on in the meantime');
-    if (!(await jobs.alterAt(action, job.record)))
-      throw new ApiError(409, 'INVALID_JOB_STATE', explainUnchanged(action, job.state));
+    if (job !== null && (await jobs.alterAt(action, job.record))) return;
+    const seen = job?.record ?? record;
+    const reason = seen === undefined ? null : await jobs.explainUnchanged(action, { id, record: seen });
+    if (reason === null) throw notFound('job not found; it may have finished or moved on in the meantime');
+    throw new ApiError(409, 'INVALID_JOB_STATE', reason);
   });
   return { id };
 }
@@ -221,7 +232,14 @@ function positionOf(value: unknown): JobPosition {
 function withJobs<T>(call: Call, textBytes: number, use: (jobs: JobAdmin) => Promise<T>): Promise<T> {
   const { name } = topicOf(call, call.name);
   return withPageMemory(call, (cluster, options) =>
-    use(new JobAdmin(cluster, name, { ...options, send: senderOf(call, cluster, 'redrive'), maxTextBytes: textBytes })),
+    use(
+      new JobAdmin(cluster, name, {
+        ...options,
+        send: senderOf(call, cluster, 'redrive'),
+        maxTextBytes: textBytes,
+        omittedTopics: unreadableTopicsOf(call),
+      }),
+    ),
   );
 }
 

@@ -1,7 +1,7 @@
 /**
  * Routes that list, start and cancel partition reassignments, drain brokers, and pause the balancer.
  */
-import { NumberSet } from '@jackdaw/base';
+import { expectDefined, NumberSet } from '@jackdaw/base';
 import {
   alterConfigs,
   alterReassignments,
@@ -9,13 +9,23 @@ import {
   storageFanOut,
   type Cluster,
   type ConfigChange,
-  type Reassignment,
   type TopicPartition,
 } from '@jackdaw/client';
 import { balanceKeys, changesToCancelDrain, changesToDrain } from '@jackdaw/client/drain';
-import { badRequest, fieldsOf, notFound, textOf, wholeIn, wholesOf, type PartitionState } from '@jackdaw/http';
-import { int32Max } from '@jackdaw/protocol';
-import type { Moves } from '../contract.ts';
+import {
+  ApiError,
+  badRequest,
+  fieldsOf,
+  isOn,
+  notFound,
+  textOf,
+  wholeIn,
+  wholeOf,
+  wholesOf,
+  type PartitionState,
+} from '@jackdaw/http';
+import { ErrorCode, int32Max } from '@jackdaw/protocol';
+import type { CancelledMoves, Moves, PlannedMove, StartedMoves } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { expectAllApplied, withProgress } from '../partial-failure.ts';
 import { brokerIdOf } from './configs.ts';
@@ -30,29 +40,21 @@ export const reassignmentRoutes: readonly Route[] = [
     method: 'POST',
     path: '/moves',
     fields: ['topic', 'partitions', 'to'],
-    handle: async (call) => {
-      const moves = requestedReassignments(call);
-      const outcomes = await call.withClient((cluster) => alterReassignments(cluster, moves));
-      expectAllApplied(outcomes, 'reassignments were started');
-      return { moves: moves.map(({ topic, partition, replicas }) => ({ topic, partition, to: replicas })) };
+    parameters: ['dryRun'],
+    handle: async (call): Promise<StartedMoves> => {
+      call.rights.expectOnCluster('ALTER');
+      const moves = requestedMoves(call);
+      expectNotDraining(call, moves);
+      if (isOn(call.query, 'dryRun')) return { moves };
+      const reassignments = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }));
+      expectAllApplied(
+        await call.withClient((cluster) => alterReassignments(cluster, reassignments)),
+        'reassignments were started',
+      );
+      return { moves };
     },
   },
-  {
-    method: 'DELETE',
-    path: '/moves',
-    parameters: ['topic', 'partition'],
-    handle: async (call) => {
-      const { query, withClient } = call;
-      const topic = query.get('topic');
-      const partition = query.has('partition') ? wholeIn(query, 'partition', { ...anyNumber, fallback: 0 }) : null;
-      const isMeant = (one: TopicPartition): boolean =>
-        (topic === null || one.topic === topic) && (partition === null || one.partition === partition);
-      const moving = reassigningPartitions(call).filter(isMeant);
-      if (moving.length === 0) throw notFound('none of these partitions is being reassigned');
-      await cancelReassignments(withClient, moving);
-      return { cancelled: moving.map(({ topic: name, partition: number }) => ({ topic: name, partition: number })) };
-    },
-  },
+  { method: 'DELETE', path: '/moves', fields: ['moves'], parameters: ['topic', 'partition'], handle: cancelMoves },
   {
     method: 'PUT',
     path: '/balance',
@@ -83,8 +85,11 @@ export const reassignmentRoutes: readonly Route[] = [
       call.rights.expectOnCluster('ALTER_CONFIGS');
       const id = brokerIdOf(call);
       if (!call.host.draining().includes(id)) throw notFound(`broker ${id} is not being drained`);
+      const findLeaving = (): Moving[] => reassigningPartitions(call).filter(({ state }) => state.removingReplicas.includes(id));
+      // Cancelling the drain's reassignments is the second step, and needs another ACL than the first.
+      if (findLeaving().length > 0) call.rights.expectOnCluster('ALTER');
       await change(call.withClient, changesToCancelDrain(call.host.balancer(), [id]));
-      const leaving = reassigningPartitions(call).filter(({ state }) => state.removingReplicas.includes(id));
+      const leaving = findLeaving();
       if (leaving.length > 0)
         await cancelReassignments(call.withClient, leaving).catch((error: unknown) => {
           throw withProgress(
@@ -153,7 +158,7 @@ async function sizesOn(cluster: Cluster, brokers: readonly number[]): Promise<Ma
 }
 
 /** Parses the requested reassignments. With several partitions, the replica list is rotated to spread the preferred leaders. */
-function requestedReassignments(call: Call): Reassignment[] {
+function requestedMoves(call: Call): StartedMoves['moves'] {
   const fields = fieldsOf(call.body);
   const { name: topic, partitions } = topicOf(call, textOf(fields, 'topic'));
   const to = wholesOf(fields, 'to', anyNumber);
@@ -164,16 +169,68 @@ function requestedReassignments(call: Call): Reassignment[] {
     throw badRequest('"to" must be a list of distinct broker ids, such as [1,2,3]');
   const brokerCount = call.host.cluster().brokers.size;
   if (to.length > brokerCount) throw badRequest(`"to" lists ${to.length} brokers, but the cluster has only ${brokerCount}`);
+  const unknown = to.find((id) => !call.host.cluster().brokers.has(id));
+  if (unknown !== undefined) {
+    const known = [...call.host.cluster().brokers.keys()].join(', ');
+    throw new ApiError(400, 'INVALID_REPLICA_ASSIGNMENT', `broker ${unknown} is not registered; the brokers are ${known}`);
+  }
   const distinct = new Set(chosen);
   return Array.from(distinct, (partition) => {
     const first = distinct.size === 1 ? 0 : partition % to.length;
-    return { topic, partition, replicas: [...to.slice(first), ...to.slice(0, first)] };
+    const { replicas, addingReplicas } = expectDefined(partitions.get(partition), 'the chosen partitions exist');
+    const from = replicas.filter((id) => !addingReplicas.includes(id));
+    return { topic, partition, from, to: [...to.slice(first), ...to.slice(0, first)] };
   });
 }
 
-async function cancelReassignments(withClient: Call['withClient'], moving: readonly TopicPartition[]): Promise<void> {
+/** The balancer would move a new replica off a draining broker again. */
+function expectNotDraining({ host }: Call, moves: StartedMoves['moves']): void {
+  const id = host.draining().find((one) => moves.some(({ from, to }) => to.includes(one) && !from.includes(one)));
+  if (id === undefined) return;
+  const remedy = 'choose another broker, or cancel its drain first';
+  throw new ApiError(409, 'BROKER_DRAINING', `broker ${id} is marked for draining, and cannot receive replicas; ${remedy}`);
+}
+
+async function cancelMoves(call: Call): Promise<CancelledMoves> {
+  const { query, withClient } = call;
+  call.rights.expectOnCluster('ALTER');
+  const topic = query.get('topic');
+  const partition = query.has('partition') ? wholeIn(query, 'partition', { ...anyNumber, fallback: 0 }) : null;
+  const shown = shownMovesOf(call);
+  const moving = reassigningPartitions(call).filter((one) => {
+    const to = one.state.replicas.filter((id) => !one.state.removingReplicas.includes(id));
+    const isSelected = (topic ?? one.topic) === one.topic && (partition ?? one.partition) === one.partition;
+    return isSelected && (shown?.has(keyOf({ ...one, to })) ?? true);
+  });
+  if (moving.length === 0 && shown === null) throw notFound('none of these partitions is being reassigned');
+  return { cancelled: moving.length === 0 ? [] : await cancelReassignments(withClient, moving) };
+}
+
+/** Returns the keys of the reassignments that the user has seen, or null if the request names none. */
+function shownMovesOf({ body }: Call): ReadonlySet<string> | null {
+  const { moves } = fieldsOf(body ?? {});
+  if (moves === undefined) return null;
+  if (!Array.isArray(moves)) throw badRequest('moves must be a list of {"topic", "partition", "to"}');
+  const keys = moves.map((move: unknown) => {
+    const fields = fieldsOf(move, 'a move');
+    const partition = wholeOf(fields, 'partition', anyNumber);
+    return keyOf({ topic: textOf(fields, 'topic'), partition, to: wholesOf(fields, 'to', anyNumber) });
+  });
+  return new Set(keys);
+}
+
+function keyOf({ topic, partition, to }: PlannedMove): string {
+  return JSON.stringify([topic, partition, to]);
+}
+
+/** Returns the partitions whose reassignments were cancelled. The others have ended in the meantime. */
+async function cancelReassignments(withClient: Call['withClient'], moving: readonly TopicPartition[]): Promise<TopicPartition[]> {
   const cancellations = moving.map(({ topic, partition }) => ({ topic, partition, replicas: null }));
-  expectAllApplied(await withClient((cluster) => alterReassignments(cluster, cancellations)), 'reassignments were cancelled');
+  const outcomes = (await withClient((cluster) => alterReassignments(cluster, cancellations))).filter(
+    ({ error }) => error?.code !== ErrorCode.NO_REASSIGNMENT_IN_PROGRESS,
+  );
+  expectAllApplied(outcomes, 'reassignments were cancelled');
+  return outcomes.map(({ topic, partition }) => ({ topic, partition }));
 }
 
 async function change(withClient: Call['withClient'], changes: readonly ConfigChange[]): Promise<void> {

@@ -15,6 +15,7 @@ import { groupRoutes } from './groups.ts';
 import { messageRoutes } from './messages.ts';
 import { mirrorRoutes } from './mirrors.ts';
 import { reassignmentRoutes } from './reassignments.ts';
+import { recordRoutes } from './record.ts';
 import { resendRoutes } from './resend.ts';
 import { overviewRoutes } from './overview.ts';
 import { partitionRoutes } from './partitions.ts';
@@ -40,6 +41,7 @@ export const routes: readonly Route[] = [
   ...trimRoutes,
   ...configRoutes,
   ...messageRoutes,
+  ...recordRoutes,
   ...resendRoutes,
   ...deadLetterRoutes,
   ...groupRoutes,

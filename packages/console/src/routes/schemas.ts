@@ -4,7 +4,7 @@
 import { pushAll } from '@jackdaw/base';
 import { ResponseDiscardedError } from '@jackdaw/client';
 import { ApiError, fieldsOf, notFound, optionalText, pageOf, textOf, type RequestScope } from '@jackdaw/http';
-import type { Page, SchemaCheck, SubjectDetail, SubjectRow } from '../contract.ts';
+import type { Page, RegisteredVersion, SchemaCheck, SubjectDetail, SubjectRow } from '../contract.ts';
 import type { ConsoleHost, ConsoleUser } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
 
@@ -40,31 +40,46 @@ export const schemaRoutes: readonly Route[] = [
     },
   },
   { method: 'GET', path: '/subjects/:name', handle: detailOf },
-  {
-    method: 'POST',
-    path: '/subjects/:name/check',
-    fields: ['text', 'type', 'references'],
-    handle: async (call): Promise<SchemaCheck> => {
-      const url = `/compatibility/subjects/${encodeURIComponent(call.name)}/versions?verbose=true`;
-      const response = await callRegistry<{ readonly is_compatible: boolean; readonly messages?: readonly string[] }>(call, {
-        method: 'POST',
-        url,
-        body: newSchemaOf(call),
-      });
-      return { isCompatible: response.is_compatible, problems: response.messages ?? [] };
-    },
-  },
-  {
-    method: 'POST',
-    path: '/subjects/:name/versions',
-    fields: ['text', 'type', 'references'],
-    handle: async (call): Promise<{ id: number }> => {
-      const url = `/subjects/${encodeURIComponent(call.name)}/versions`;
-      const { id } = await callRegistry<{ readonly id: number }>(call, { method: 'POST', url, body: newSchemaOf(call) });
-      return { id };
-    },
-  },
+  { method: 'POST', path: '/subjects/:name/check', fields: ['text', 'type', 'references'], handle: check },
+  { method: 'POST', path: '/subjects/:name/versions', fields: ['text', 'type', 'references'], handle: register },
 ];
+
+async function check(call: Call): Promise<SchemaCheck> {
+  const url = `/compatibility/subjects/${encodeURIComponent(call.name)}/versions?verbose=true`;
+  const response = await callRegistry<{ readonly is_compatible: boolean; readonly messages?: readonly string[] }>(call, {
+    method: 'POST',
+    url,
+    body: newSchemaOf(call),
+  });
+  return { isCompatible: response.is_compatible, problems: (response.messages ?? []).flatMap(readableProblem) };
+}
+
+/** Like Confluent's, the registry appends pseudo-JSON for programs to its list of problems. */
+function readableProblem(message: string): string[] {
+  const version = /^\{oldSchemaVersion: (\d+)\}$/.exec(message)?.[1];
+  if (version !== undefined) return [`The schema was compared with version ${version}.`];
+  return /^\{(oldSchema|validateFields): /.test(message) ? [] : [message];
+}
+
+async function register(call: Call): Promise<RegisteredVersion> {
+  const url = `/subjects/${encodeURIComponent(call.name)}`;
+  const request = { method: 'POST', body: newSchemaOf(call) } as const;
+  const lookUp = (): Promise<Version | null> =>
+    callRegistry<Version>(call, { ...request, url }).catch((error: unknown) => {
+      if (error instanceof ApiError && error.status < 500) return null;
+      throw error;
+    });
+  const existing = await lookUp();
+  const { id } = await callRegistry<{ readonly id: number }>(call, { ...request, url: `${url}/versions` }).catch(
+    async (error: unknown) => {
+      if (!(error instanceof ApiError) || error.code !== 'SCHEMA_REGISTRY_409') throw error;
+      const { problems = [] } = (await check(call).catch(() => null)) ?? {};
+      throw problems.length === 0 ? error : new ApiError(409, error.code, `the schema is incompatible: ${problems.join('; ')}`);
+    },
+  );
+  if (existing?.id === id) return { id, version: existing.version, isNew: false };
+  return { id, version: (await lookUp().catch(() => null))?.version ?? null, isNew: true };
+}
 
 async function rowOf(call: Call, subject: string): Promise<SubjectRow> {
   const path = `/subjects/${encodeURIComponent(subject)}/versions`;

@@ -63,7 +63,7 @@ function sessionOf({ host, sessions, request }: Call, user: ConsoleUser | null):
     rights: {
       describeCluster: rights?.onCluster('DESCRIBE') ?? false,
       alterCluster: rights?.onCluster('ALTER') ?? false,
-      createTopics: rights?.onCluster('CREATE') ?? false,
+      createTopics: rights !== null && (rights.onCluster('CREATE') || rights.onSome('TOPIC', 'CREATE')),
       describeConfigs: rights?.onCluster('DESCRIBE_CONFIGS') ?? false,
       alterConfigs: rights?.onCluster('ALTER_CONFIGS') ?? false,
     },

@@ -7,12 +7,13 @@ import {
   createTopics,
   deleteTopics,
   dropScheduledRecords,
+  findMissingUnits,
   listScheduledRecords,
   type Outcome,
 } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, isOn, optionalWhole, pageOf, textOf, wholeOf, type TopicState } from '@jackdaw/http';
 import { minIsrFor } from '@jackdaw/protocol';
-import type { TopicDetail, TopicRow, WaitingRecords } from '../contract.ts';
+import type { CreatedTopic, TopicDetail, TopicRow, WaitingRecords } from '../contract.ts';
 import { VisibleLag } from '../groups/visible-lag.ts';
 import type { TopicSettings } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
@@ -105,7 +106,7 @@ export const topicRoutes: readonly Route[] = [
     path: '/topics',
     fields: ['name', 'partitions', 'replicationFactor', 'configs'],
     parameters: ['dryRun'],
-    handle: async ({ withClient, body, query }) => {
+    handle: async ({ withClient, body, query }): Promise<CreatedTopic> => {
       const fields = fieldsOf(body);
       const name = textOf(fields, 'name');
       const partitions = optionalWhole(fields, 'partitions', partitionCounts);
@@ -119,7 +120,13 @@ export const topicRoutes: readonly Route[] = [
       const created = expectSuccess(
         await withClient((cluster) => createTopics(cluster, [topic], { validateOnly: isOn(query, 'dryRun') })),
       );
-      return { name, partitions: created.partitions, replicationFactor: created.replicationFactor };
+      const warnings = findMissingUnits(topic.configs);
+      return {
+        name,
+        partitions: created.partitions,
+        replicationFactor: created.replicationFactor,
+        ...(warnings.length > 0 && { warnings }),
+      };
     },
   },
   { method: 'GET', path: '/topics/:name', handle: detailOf },

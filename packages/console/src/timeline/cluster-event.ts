@@ -20,6 +20,8 @@ export interface ClusterEvent {
   readonly cause: string;
   /** When the cause was first detected, if that was before the event. */
   readonly firstSignAt: number | null;
+  /** Present if this broker cannot know when the failure happened. It is not sent to other brokers. */
+  readonly isTimeUnknown?: true;
   /** True if the cause was still unresolved at the time of the event. */
   readonly isBroken: boolean;
   readonly brokerId: number | null;

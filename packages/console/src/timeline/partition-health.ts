@@ -17,6 +17,9 @@ export interface PartitionUpdate {
   readonly online: ReadonlySet<number>;
   /** The live brokers whose last out-of-sync replica has just rejoined the ISR. */
   readonly restored: ReadonlySet<number>;
+  /** The numbers of reassignments that have reached their targets, and that have ended without doing so. */
+  readonly completedMoves: number;
+  readonly cancelledMoves: number;
 }
 
 interface Change {
@@ -55,8 +58,12 @@ export class PartitionHealthTracker {
   onChange(change: ClusterChange, brokers: ReadonlyMap<number, BrokerState>): PartitionUpdate {
     const missingBefore = new Set(this.#missing.keys());
     const leaderlessBefore = new Set(this.#leaderlessBy.keys());
+    let deletedMoves = 0;
     for (const [topicId, { partitions }] of change.deletedTopics) {
-      for (const [id, state] of partitions) this.#follow(`${topicId}/${id}`, state, null);
+      for (const [id, state] of partitions) {
+        this.#follow(`${topicId}/${id}`, state, null);
+        if (isMoving(state)) deletedMoves++;
+      }
     }
     const changes: Change[] = [];
     for (const [topicId, partitions] of change.changedPartitions) {
@@ -67,7 +74,11 @@ export class PartitionHealthTracker {
     }
     const back = changes.flatMap(({ before, after }) => after.isr.filter((id) => !before.isr.includes(id)));
     const isRestored = (id: number): boolean => missingBefore.has(id) && !this.#missing.has(id) && !isGone(brokers, id);
+    const ended = changes.filter(({ before, after }) => isMoving(before) && !isMoving(after));
+    const completedMoves = ended.filter(hasReachedTarget).length;
     return {
+      completedMoves,
+      cancelledMoves: ended.length - completedMoves + deletedMoves,
       ...lossesOf(changes, brokers),
       online: new Set([...leaderlessBefore].filter((id) => !this.#leaderlessBy.has(id))),
       restored: new Set(back.filter(isRestored)),
@@ -128,6 +139,10 @@ function isGone(brokers: ReadonlyMap<number, BrokerState>, id: number): boolean 
 
 function isMoving({ addingReplicas, removingReplicas }: PartitionState): boolean {
   return addingReplicas.length > 0 || removingReplicas.length > 0;
+}
+
+function hasReachedTarget({ before: { addingReplicas, removingReplicas }, after: { replicas } }: Change): boolean {
+  return addingReplicas.every((id) => replicas.includes(id)) && !removingReplicas.some((id) => replicas.includes(id));
 }
 
 /** Adjusts a count, and removes the entry if it reaches 0. */

@@ -2,6 +2,8 @@
  * Describes changes to configs, ACLs, users and quotas for the timeline. The metadata does not record who made them.
  */
 import { abridged } from '@jackdaw/base';
+import { aclResourceName } from '@jackdaw/base/notation';
+import { balanceKeys, brokersText } from '@jackdaw/client/drain';
 import type { ClusterState } from '@jackdaw/http';
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
 import type { AclState, ClusterChange } from '../host.ts';
@@ -23,6 +25,7 @@ const resources: ReadonlyMap<number, string> = new Map([
 ]);
 /** The number of items listed in a long description. The rest are only counted. */
 const maxListed = 3;
+const drainKeys: ReadonlySet<string> = new Set([balanceKeys.drain, balanceKeys.fill]);
 
 export function settingsChanges(change: ClusterChange, cluster: ClusterState, isSecret: IsSecret): SettingsChange[] {
   const { acls, removedAcls, users, quotas } = change.access;
@@ -59,7 +62,10 @@ function configChanges(change: ClusterChange, cluster: ClusterState, isSecret: I
       return isSecret(type === 'topic' ? 'topic' : 'broker', name) ? `${name} changed` : `${name} is ${shown(value)}`;
     });
     const whose = type === 'broker' && resourceName === '' ? 'all brokers' : `${type} ${resourceName}`;
-    changes.push({ kind: 'config-changed', text: `${whose}: ${listed(values)}` });
+    // A drain also changes the balancer's list of brokers to fill, which says nothing to an operator.
+    const isDrain = type === 'broker' && names.has(balanceKeys.drain) && [...names].every((name) => drainKeys.has(name));
+    const text = isDrain ? drainText(overrides?.get(balanceKeys.drain) ?? '') : `${whose}: ${listed(values)}`;
+    changes.push({ kind: 'config-changed', text });
   }
   for (const name of change.changedFeatures) {
     changes.push({ kind: 'config-changed', text: `feature level of ${name} is now ${cluster.features.get(name) ?? 0}` });
@@ -67,10 +73,15 @@ function configChanges(change: ClusterChange, cluster: ClusterState, isSecret: I
   return changes;
 }
 
+function drainText(value: string): string {
+  const ids = value.match(/\d+/g)?.map(Number) ?? [];
+  return ids.length === 0 ? 'no broker is being drained' : `draining ${brokersText(ids)}`;
+}
+
 function aclText({ principal, permissionType, operation, resourceType, resourceName, patternType, host }: AclState): string {
   const may = permissionType === AclPermission.DENY ? 'may not' : 'may';
   const verb = nameOf(AclOperation, operation);
-  const resource = `${nameOf(AclResource, resourceType)} ${resourceName}${patternType === AclPattern.PREFIXED ? '…' : ''}`;
+  const resource = `${nameOf(AclResource, resourceType)} ${aclResourceName(resourceName, patternType === AclPattern.PREFIXED)}`;
   return `${principal} ${may} ${verb} ${resource}${host === '*' ? '' : ` from ${host}`}`;
 }
 

@@ -14,6 +14,8 @@ import { settingsChanges, type IsSecret } from './settings-changes.ts';
 import { Incidents } from './incidents.ts';
 
 export interface TimelineOptions {
+  /** The broker that keeps this timeline. */
+  readonly nodeId: number;
   readonly wallMs: () => number;
   /** Returns the time since which a broker has been unreachable from this one, or null if it is reachable or unknown. */
   readonly silentSince: (brokerId: number) => number | null;
@@ -28,6 +30,10 @@ export const maxEvents = 1_000;
 const coalesceWindowMs = 500;
 /** A connection loss older than this is considered unrelated to the broker's failure. */
 const maxDetectionDelayMs = 30_000;
+/** The controller fences a silent broker within this time of its own election. */
+const maxFencingDelayMs = 20_000;
+/** An election that takes longer than this was an outage of the quorum. */
+const maxElectionMs = 5_000;
 /** The tolerance for matching controller events, which brokers observe at different times. */
 const quorumToleranceMs = 10_000;
 /** The events that a broker's failure causes. Any of them can arrive first, and so begin the incident. */
@@ -66,6 +72,11 @@ export class Timeline {
   /** The previous controller, while there is no active one. */
   #lostControllerId: number | null = null;
   #beganIndex: number | null = null;
+  #controllerLostAt = 0;
+  /** The last outage of the quorum, during which no broker could be fenced. */
+  #outage: { readonly from: number; readonly to: number } | null = null;
+  /** The reassignments that have ended since none was in progress. */
+  #endedMoves = { completed: 0, cancelled: 0 };
   /** The brokers that were reported offline before their fencing record arrived, with the time of the report. */
   readonly #reportedOfflineAt = new Map<number, number>();
 
@@ -122,10 +133,19 @@ export class Timeline {
   onQuorum({ leaderId }: Pick<QuorumState, 'leaderId'>): void {
     if (this.#beganIndex === null || leaderId === this.#controllerId) return;
     const before = this.#controllerId ?? this.#lostControllerId;
-    const cause = causeOf(before ?? leaderId ?? 0);
+    const { nodeId, wallMs } = this.#options;
+    // This broker is evidently running, so it has lost its role because the other voters are silent.
+    const hasSteppedDown = before === nodeId && (leaderId === null || this.#lostControllerId !== null);
+    const cause = hasSteppedDown ? quorumCause : causeOf(before ?? leaderId ?? 0);
+    if (leaderId === null) this.#controllerLostAt = wallMs();
+    else if (this.#lostControllerId !== null && wallMs() - this.#controllerLostAt > maxElectionMs)
+      this.#outage = { from: this.#controllerLostAt, to: wallMs() };
     this.#lostControllerId = leaderId === null ? before : null;
     this.#controllerId = leaderId;
-    if (leaderId === null) {
+    if (leaderId === null && hasSteppedDown) {
+      const text = `broker ${nodeId} is no longer the controller; electing one needs a majority of the voters`;
+      this.#record({ kind: 'controller-lost', cause, text });
+    } else if (leaderId === null) {
       this.#record({
         kind: 'controller-lost',
         cause,
@@ -146,7 +166,7 @@ export class Timeline {
     for (const [id, { before, after }] of change.changedBrokers) this.#onBroker(id, before, after);
     this.#reportOfflineLeaders(changes);
     this.#onLosses(changes);
-    this.#onMoves(movingBefore);
+    this.#onMoves(movingBefore, changes);
     for (const name of change.createdTopics.values()) this.#record({ kind: 'topic-created', text: `topic ${name} was created` });
     for (const { name } of change.deletedTopics.values())
       this.#record({ kind: 'topic-deleted', text: `topic ${name} was deleted` });
@@ -216,13 +236,16 @@ export class Timeline {
     }
   }
 
-  #onMoves(before: number): void {
+  #onMoves(before: number, { completedMoves, cancelledMoves }: PartitionUpdate): void {
     const { moving } = this.#partitionHealth;
     const more = moving - before;
     const text = (n: number): string => `reassigning ${amount(n)}`;
     if (more > 0) this.#record({ kind: 'moves-begun', cause: movesCause, count: more, text });
+    this.#endedMoves.completed += completedMoves;
+    this.#endedMoves.cancelled += cancelledMoves;
     if (before > 0 && moving === 0) {
-      this.#record({ kind: 'moves-done', cause: movesCause, text: 'all reassignments have completed' });
+      this.#record({ kind: 'moves-done', cause: movesCause, text: endedMovesText(this.#endedMoves) });
+      this.#endedMoves = { completed: 0, cancelled: 0 };
     }
   }
 
@@ -234,9 +257,10 @@ export class Timeline {
     const total = (earlier?.happening.count ?? 0) + (count ?? 0);
     const sentence = typeof text === 'string' ? text : text(total);
     const firstSignAt = failureKinds.has(kind) ? this.#firstSignOf(brokerOf(cause)) : null;
+    const isTimeUnknown = kind === 'broker-fenced' && this.#isFencingLate(brokerOf(cause), firstSignAt);
     const happening: ClusterEvent =
       earlier === undefined
-        ? { ...common, at, firstSignAt, count: count ?? null, text: sentence }
+        ? { ...common, at, firstSignAt, count: count ?? null, text: sentence, ...(isTimeUnknown && { isTimeUnknown }) }
         : { ...earlier.happening, lastAt: at, isBroken: common.isBroken, count: total, text: sentence };
     const recorded = this.#assignIncident(happening, earlier?.event.id ?? this.#nextId++);
     if (earlier === undefined) this.#recorded.push(recorded);
@@ -246,12 +270,14 @@ export class Timeline {
   }
 
   #assignIncident(happening: ClusterEvent, id: number): RecordedEvent {
-    const { kind, at, brokerId, count, text } = happening;
-    return { happening, event: { id, at, kind, ...this.#incidents.assign(happening), brokerId, count, text } };
+    const { kind, at, brokerId, count, text, isTimeUnknown } = happening;
+    const event = { id, at, kind, ...this.#incidents.assign(happening), brokerId, count, text };
+    return { happening, event: isTimeUnknown === true ? { ...event, isTimeUnknown } : event };
   }
 
   #isBroken(cause: string): boolean {
     if (cause === movesCause) return this.#partitionHealth.moving > 0;
+    if (cause === quorumCause) return this.#controllerId === null;
     if (cause === '') return false;
     const id = brokerOf(cause);
     if (this.#brokers.get(id)?.sideline) return true;
@@ -264,11 +290,31 @@ export class Timeline {
    */
   #firstSignOf(brokerId: number): number | null {
     const since = this.#options.silentSince(brokerId);
-    return since !== null && this.#options.wallMs() - since < maxDetectionDelayMs ? since : null;
+    const detectableUntil = this.#recentOutage?.from ?? this.#options.wallMs();
+    return since !== null && detectableUntil - since < maxDetectionDelayMs ? since : null;
+  }
+
+  /**
+   * Whether a broker may have failed long before this one learned of it. A broker that hung reads of its own fencing only when it
+   * resumes, and a failure during an outage of the quorum is recorded only afterward.
+   */
+  #isFencingLate(brokerId: number, firstSignAt: number | null): boolean {
+    return brokerId === this.#options.nodeId || (firstSignAt === null && this.#recentOutage !== null);
+  }
+
+  get #recentOutage(): { readonly from: number } | null {
+    return this.#outage !== null && this.#options.wallMs() - this.#outage.to < maxFencingDelayMs ? this.#outage : null;
   }
 }
 
 const movesCause = 'moves';
+const quorumCause = 'quorum';
+
+function endedMovesText({ completed, cancelled }: { readonly completed: number; readonly cancelled: number }): string {
+  if (cancelled === 0) return 'all reassignments have completed';
+  const text = cancelled === 1 ? '1 reassignment was cancelled' : `${cancelled} reassignments were cancelled`;
+  return completed === 0 ? text : `${text}, and ${completed} ${completed === 1 ? 'has' : 'have'} completed`;
+}
 
 function causeOf(brokerId: number | string): string {
   return `broker ${brokerId}`;

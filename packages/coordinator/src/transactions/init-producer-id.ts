@@ -20,6 +20,8 @@ export interface InitProducerIdOfTransaction {
   readonly expected: ProducerIdentity | null;
   /** The user who is charged for a new id. */
   readonly user?: string;
+  /** If set, the request has an effect only while the transaction that began at this time is open. */
+  readonly abortsStartTimeMs?: number;
 }
 
 export interface InitializedProducer extends ProducerIdentity {
@@ -37,6 +39,7 @@ interface InitContext {
 export function initProducerId(state: TransactionsState, call: Call): void {
   const { transactionalId, timeoutMs } = call.request;
   if (timeoutMs <= 0 || timeoutMs > state.config.maxTimeoutMs) return fail(call, ErrorCode.INVALID_TRANSACTION_TIMEOUT);
+  if (call.request.abortsStartTimeMs !== undefined) return abortIfOpen(state, call);
   const entry = state.entries.get(transactionalId) ?? state.entries.tryCreate(transactionalId, call.request.user ?? unknownUser);
   if (entry === null) return fail(call, memoryFullError);
   const context = { state, entry, call };
@@ -47,6 +50,23 @@ export function initProducerId(state: TransactionsState, call: Call): void {
   if (isEnding(value)) return waitFor(context);
   if (value.status === 'Ongoing') return abortFirst(context);
   reinitialize(context);
+}
+
+/** An administrator's abort must hit neither the producer's next transaction, nor a producer that has just committed. */
+function abortIfOpen(state: TransactionsState, call: Call): void {
+  const { abortsStartTimeMs, ...request } = call.request;
+  const entry = state.entries.get(request.transactionalId);
+  if (entry === undefined) return fail(call, ErrorCode.INVALID_TXN_STATE);
+  if (!isFree(entry)) return waitFor({ state, entry, call });
+  const { value } = entry;
+  if (value?.status !== 'Ongoing' || value.startMs !== abortsStartTimeMs) return fail(call, ErrorCode.INVALID_TXN_STATE);
+  // The committed abort has fenced the producer. A later error would make the client retry, and find no open transaction.
+  const reply: Call['reply'] = (result) => call.reply({ ...result, errorCode: ErrorCode.NONE });
+  abortAndFence(state, entry, {
+    mayRecover: false,
+    onDone: (errorCode) =>
+      errorCode === ErrorCode.NONE ? waitFor({ state, entry, call: { ...call, request, reply } }) : fail(call, errorCode),
+  });
 }
 
 function fail({ reply }: Call, errorCode: ErrorCode): void {

@@ -37,7 +37,12 @@ export function alterUserScramCredentials(
     }
   };
   for (const deletion of request.deletions) alter(deletion.name, () => deletionOf(image, deletion));
-  for (const upsertion of request.upsertions) alter(upsertion.name, () => upsertionOf(upsertion, context));
+  for (const upsertion of request.upsertions) {
+    alter(
+      upsertion.name,
+      () => (request.createsUsers ? checkNewUser(image, upsertion) : null) ?? upsertionOf(upsertion, context),
+    );
+  }
   const records: MetadataRecord[] = [];
   const results = Array.from(outcomes, ([user, outcome]) => {
     if ('errorCode' in outcome) return { user, ...outcome };
@@ -85,6 +90,15 @@ function deletionOf(image: MetadataImage, { name, mechanism }: Request['deletion
   if (error !== null) return error;
   if (image.access.users.get(name)?.has(mechanism) === true) return { type: 'removeUserScramCredential', name, mechanism };
   return apiError('RESOURCE_NOT_FOUND', 'Attempt to delete a user credential that does not exist');
+}
+
+/** The salt is random, so a stored credential with the same salt means that the client is retrying its own request. */
+function checkNewUser({ access }: MetadataImage, { name, mechanism, salt }: Request['upsertions'][number]): ApiError | null {
+  const credentials = access.users.get(name);
+  if (credentials === undefined) return null;
+  const stored = credentials.get(mechanism)?.salt;
+  const isRetry = stored?.length === salt.length && stored.every((byte, i) => byte === salt[i]);
+  return isRetry ? null : apiError('DUPLICATE_RESOURCE', `user "${name}" already exists`);
 }
 
 function upsertionOf(upsertion: Request['upsertions'][number], { settings }: ControllerContext): AccessRecord | ApiError {

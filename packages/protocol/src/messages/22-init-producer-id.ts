@@ -6,7 +6,7 @@
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { boolean, int16, int32, int64, message, nullable, since, string, withDefault } from '../schema.ts';
+import { boolean, int16, int32, int64, message, nullable, ownTag, since, string, tagged, withDefault } from '../schema.ts';
 
 export const initProducerIdRequest = message(
   { name: 'InitProducerIdRequest', key: 22, versions: [0, 6], flexibleFrom: 2 },
@@ -17,6 +17,11 @@ export const initProducerIdRequest = message(
     producerEpoch: since(3, int16, -1),
     enable2Pc: since(6, boolean, false),
     keepPreparedTxn: since(6, boolean, false),
+    /**
+     * A Jackdaw extension for administrators. Unless the transaction that began at this time is still open, the request fails
+     * with INVALID_TXN_STATE and fences no producer.
+     */
+    abortsStartTimeMs: tagged(ownTag, withDefault(int64, -1)),
   },
 );
 export type InitProducerIdRequest = Body<typeof initProducerIdRequest>;

@@ -25,6 +25,8 @@ export const alterUserScramCredentialsRequest = message(
     deletesWholeUsers: tagged(ownTag, boolean),
     /** Set by the broker for the controller: the names in `upsertions` that a user of an identity provider may have had. */
     providerUsers: tagged(ownTag + 1, array(string)),
+    /** A Jackdaw extension: an upsertion fails with DUPLICATE_RESOURCE if its user already has a credential. */
+    createsUsers: tagged(ownTag + 2, boolean),
   },
 );
 export type AlterUserScramCredentialsRequest = Body<typeof alterUserScramCredentialsRequest>;

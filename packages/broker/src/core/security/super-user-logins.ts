@@ -23,7 +23,8 @@ export function lockedOutSuperUsers(
   isDeleted: (name: string, mechanism: number) => boolean,
 ): string[] {
   const superUsers = [...(authorizerSettingsOf(config.view)?.superUsers ?? [])];
-  const accepted = acceptedMechanisms(config);
+  const names = acceptedMechanisms(config);
+  const accepted = Object.entries(scramMechanisms).flatMap(([name, code]) => (names.has(name) ? [code] : []));
   const lockedOut: string[] = [];
   for (const principal of superUsers) {
     if (config.listeners.some((listener) => admitsWithoutScram(config, listener, principal, users))) return [];
@@ -36,14 +37,14 @@ export function lockedOutSuperUsers(
   return lockedOut;
 }
 
-/** Returns the codes of the SCRAM mechanisms that a client listener or the console accepts. */
-function acceptedMechanisms({ view, listeners }: Config): number[] {
+/** Returns the names of the SASL mechanisms that a client listener or the console accepts. */
+export function acceptedMechanisms({ view, listeners }: Config): ReadonlySet<string> {
   const names = new Set<string>(passwordSourcesOf(view, listeners, 'admin').storedMechanisms);
   for (const { name, protocol } of listeners) {
     if (protocol.startsWith('SASL'))
       for (const mechanism of saslSettings(new ListenerSettings(view, name))) names.add(mechanism.name);
   }
-  return Object.entries(scramMechanisms).flatMap(([name, code]) => (names.has(name) ? [code] : []));
+  return names;
 }
 
 /**

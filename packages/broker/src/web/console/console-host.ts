@@ -28,6 +28,7 @@ import type { QuorumDriver } from '../../core/quorum/quorum-driver.ts';
 import type { QuorumMembers } from '../../core/quorum/quorum-members.ts';
 import type { Platform } from '../../runtime/platform/platform.ts';
 import { isHttpLoginRequired } from '../../core/security/http-login.ts';
+import { acceptedMechanisms } from '../../core/security/super-user-logins.ts';
 import type { ClientLinks } from './client-links.ts';
 import { listRestorePoints } from './console-backup.ts';
 import type { ConsoleBroker } from './console-broker.ts';
@@ -143,6 +144,9 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
       const guard = access.guardFor({ principal, remoteAddress: address }, 'console');
       return (operation, resourceType, name) => guard.allows({ operation, resourceType }, name);
     },
+    mayDoSomewhere: ({ principal, address }, operation, resourceType) =>
+      access.guardFor({ principal, remoteAddress: address }, noApi).allowsSomewhere({ operation, resourceType }),
+    acceptedMechanisms: () => acceptedMechanisms(config),
     hasUsers,
     logIn: (login) => runCheck(login.address, () => parts.logins.logIn(login)),
     userOfCertificate: (certificate, address) => parts.logins.userOfCertificate(certificate, address),

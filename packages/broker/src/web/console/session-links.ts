@@ -1,6 +1,7 @@
 /** Queries the console sessions of other brokers, and serves their queries for this broker's sessions. */
 import type { NodeId, Timers } from '@jackdaw/base';
 import type { PeerSessions, SessionAction, SessionState } from '@jackdaw/console';
+import { ApiError } from '@jackdaw/http';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { fromForwarded, toForwarded } from '../../core/security/principal.ts';
 import type { SessionRequestMessage, SessionResponseMessage } from '../../runtime/rpc/messages.ts';
@@ -37,7 +38,9 @@ export class SessionLinks implements PeerSessions {
   async query(brokerId: NodeId, secret: string, action: SessionAction): Promise<SessionState | null> {
     const { addressOf, clusterId, image } = this.#options;
     const address = addressOf(brokerId);
-    if (address === undefined || image().brokers.get(brokerId)?.fenced !== false) return null;
+    const broker = image().brokers.get(brokerId);
+    if (broker === undefined) return null;
+    if (address === undefined || broker.fenced) return onUnreachable(brokerId, action);
     const { stream, calls } = this.#links.get(brokerId) ?? this.#open(brokerId, address);
     try {
       const { session = null } = await calls.begin({
@@ -51,7 +54,7 @@ export class SessionLinks implements PeerSessions {
     } catch {
       // Reconnect for the next query, because the broker may come back at another address.
       stream.cancel();
-      return null;
+      return onUnreachable(brokerId, action);
     }
   }
 
@@ -87,4 +90,13 @@ export class SessionLinks implements PeerSessions {
     this.#links.set(brokerId, link);
     return link;
   }
+}
+
+/** A broker that only hangs, or is cut off, still has the session when it returns. So a logout must not seem to succeed. */
+function onUnreachable(brokerId: NodeId, action: SessionAction): null {
+  if (action !== 'end') return null;
+  const message =
+    `this browser is logged out, but the session could not be ended, because broker ${brokerId} is unreachable; ` +
+    'it ends when that broker restarts, or after an hour without requests';
+  throw new ApiError(503, 'LOGOUT_INCOMPLETE', message);
 }

@@ -5,7 +5,7 @@ import { defineCommand } from '../../command.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
 import { pinTopics } from '../../input/pin-topics.ts';
 import { printOutcomes } from '../../outcomes.ts';
-import { expectJob, openJobs, unchangedError, withJobArgs } from '../../queue/jobs.ts';
+import { alterJob, expectJob, openJobs, unchangedError, withJobArgs } from '../../queue/jobs.ts';
 
 export const command = defineCommand({
   build: withJobArgs,
@@ -17,7 +17,7 @@ export const command = defineCommand({
     const expectSameTopics = await pinTopics(context, cluster, [job.record.topic]);
     await confirm(context, { warning, answer: name });
     await expectSameTopics();
-    if (!(await jobs.alterAt('remove', job.record))) throw unchangedError('remove', job);
+    await alterJob(jobs, 'remove', job);
     return await printOutcomes(context.out, [{ name: id, error: undefined }], { done: 'removed' });
   },
 });

@@ -3,14 +3,14 @@
  */
 import { defineCommand } from '../../command.ts';
 import { printOutcomes } from '../../outcomes.ts';
-import { expectJob, openJobs, unchangedError, withJobArgs } from '../../queue/jobs.ts';
+import { alterJob, expectJob, openJobs, withJobArgs } from '../../queue/jobs.ts';
 
 export const command = defineCommand({
   build: withJobArgs,
   run: async ({ name, id }, context) => {
     const { jobs } = await openJobs(context, name);
     const job = await expectJob(jobs, name, id, 'retry');
-    if (!(await jobs.alterAt('retry', job.record))) throw unchangedError('retry', job);
+    await alterJob(jobs, 'retry', job);
     return await printOutcomes(context.out, [{ name: id, error: undefined }], { done: 'queued' });
   },
 });

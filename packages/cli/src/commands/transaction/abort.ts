@@ -4,6 +4,7 @@
  */
 import {
   abortHangingTransaction,
+  abortTransaction,
   describeTransaction,
   fenceProducer,
   findHangingTransactions,
@@ -44,11 +45,17 @@ export const command = defineCommand({
 
 async function abortOf(context: Context, cluster: Cluster, id: string): Promise<void> {
   // Check that the id exists first, because fencing an unknown id would create it.
-  const { state, timeoutMs } = await describeTransaction(cluster, id);
+  const { state, timeoutMs, startedMs } = await describeTransaction(cluster, id);
   const fencing = `the producer of "${id}" at ${describeTarget(context, cluster)} will be fenced, and must be restarted`;
   const warning = `${fencing}; the records of any open transaction are discarded, so read_committed consumers never see them`;
   await confirm(context, { warning, answer: id });
-  await fenceProducer(cluster, id, timeoutMs);
+  // The transaction may have ended while the prompt was open. With --yes, the user has seen none, and wants the producer fenced.
+  if (context.globals.yes || state !== 'Ongoing' || startedMs === undefined) await fenceProducer(cluster, id, timeoutMs);
+  else if (!(await abortTransaction(cluster, id, startedMs))) {
+    throw new CommandError('TRANSACTION_ENDED', `the transaction of ${id} has already ended; its producer was not fenced`, {
+      hint: 'see `jackdaw transaction list --state Ongoing`',
+    });
+  }
   context.out.note(
     state === 'Ongoing' ? `aborted the transaction of ${id}` : `${id} had no open transaction; its producer is fenced`,
   );

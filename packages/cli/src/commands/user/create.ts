@@ -1,7 +1,7 @@
 /**
  * `jackdaw user create`: creates a SCRAM user, by default with credentials for every SCRAM mechanism.
  */
-import { listUsers, scramMechanismNames, setPassword } from '@jackdaw/client';
+import { checkNewUserName, createUser, listUsers, scramMechanismNames } from '@jackdaw/client';
 import { describeNewUserAccess } from '../../access/first-steps.ts';
 import { defaultIterations, mechanismsOf, withMechanisms } from '../../access/user-options.ts';
 import { defineCommand } from '../../command.ts';
@@ -19,8 +19,8 @@ export const command = defineCommand({
   run: async (args, context) => {
     const { name } = args;
     if (name === '') throw new UsageError('the name is empty');
-    if (name.startsWith('User:'))
-      throw new UsageError(`"${name}" would become User:${name} in ACLs`, `omit the User: prefix: ${name.slice(5)}`);
+    const mistake = checkNewUserName(name);
+    if (mistake !== null) throw new UsageError(mistake.problem, mistake.remedy);
     const mechanisms = mechanismsOf(args.mechanism) ?? scramMechanismNames;
     const cluster = await context.connect();
     if ((await listUsers(cluster, [name])).length > 0) {
@@ -28,7 +28,7 @@ export const command = defineCommand({
       throw new CommandError('DUPLICATE_RESOURCE', `user "${name}" already exists`, { hint });
     }
     const password = await newPassword(context, args, name);
-    await setPassword(cluster, name, { password, mechanisms, iterations: args.iterations ?? defaultIterations });
+    await createUser(cluster, name, { password, mechanisms, iterations: args.iterations ?? defaultIterations });
     const code = await printOutcomes(context.out, [{ name, error: undefined }], {
       done: 'created',
       kafkaDone: () => `Completed updating config for user ${name}.`,
