@@ -103,7 +103,6 @@ export { sleepUnlessAborted } from './sleep.ts';
 export { softwareVersion } from './software-version.ts';
 export { realTime } from './real-time.ts';
 export { systemClientPlatform } from './system-client-platform.ts';
-export { configQuantityOf, sizeInBytes } from './units.ts';
 export {
   applyOffsetReset,
   describeGroupActivity,
@@ -153,7 +152,7 @@ export {
   type UnreadRecords,
 } from './admin/unread-records.ts';
 export { PageReader, type PageReaderOptions } from './redrive/page-reader.ts';
-export { previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
+export { findMissingUnits, previewConfigChange, type ConfigPreview } from './admin/config-preview.ts';
 export {
   applyTrim,
   deliveryDelayKey,
@@ -335,6 +334,8 @@ export {
 export { listOverdueQueues, overdueQueueWarning } from './admin/overdue-queues.ts';
 export { cronMisreadingOf } from './cron-misreading.ts';
 export {
+  checkNewUserName,
+  createUser,
   deleteUser,
   importUsers,
   listUsers,
@@ -363,6 +364,7 @@ export {
 } from './admin/topics.ts';
 export {
   abortHangingTransaction,
+  abortTransaction,
   describeProducers,
   describeTransaction,
   fenceProducer,
@@ -401,7 +403,7 @@ export {
   type JobPageQuery,
   type TimedJob,
 } from './queues/job-admin.ts';
-export { jobStates, type JobAction, type JobPosition, type JobQuery, type QueueJob } from './queues/job-store.ts';
+export { jobStates, type JobAction, type JobPosition, type JobQuery, type JobState, type QueueJob } from './queues/job-store.ts';
 export { searchedFinishedJobs } from './queues/queued-jobs.ts';
 export { declareQueue } from './queues/declare-queue.ts';
 export { queueSettingsMaxAgeMs, updateQueue } from './queues/update-queue.ts';
