@@ -34,7 +34,7 @@ browserTest('a topic is created, configured, and deleted by typing its name', as
     await page.getByRole('button', { name: 'Change retention.ms', exact: true }).click();
     await page.getByRole('textbox', { name: 'Value (long)', exact: true }).fill('60000');
     await page.getByRole('button', { name: 'Save', exact: true }).click();
-    await page.getByText('1 min', { exact: true }).waitFor();
+    await page.getByText('1m', { exact: true }).waitFor();
 
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
     const confirm = page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true });

@@ -96,7 +96,7 @@ test('an administrator trims a topic, changes configs and passwords, and elects 
     await dialog.getByRole('textbox').fill('3d');
     await dialog.getByLabel('Apply to').selectOption('cluster');
     await confirm('Save');
-    await page.getByText('3 d', { exact: true }).waitFor();
+    await page.getByText('3d', { exact: true }).waitFor();
     assert.equal((await defaults()).find(({ name }) => name === 'log.retention.ms')?.value, '259200000');
     await click('Change log.retention.ms');
     await confirm('Remove this cluster-wide value');

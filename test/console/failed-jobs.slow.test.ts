@@ -102,11 +102,8 @@ test('an operator finds the newest of 400 failures, reads its stack and retries 
 
   await page.goto(`${address}#/queues/thumbnails`);
   await page.getByText('This queue has no workers.').waitFor();
-  await page.getByText('100 per 1 min').waitFor();
-  assert.match(
-    (await page.locator('.queue-settings').textContent()) ?? '',
-    /Attempts3Backoff10 s to 1 min.*Lock30 s.*10 min.*14 d/,
-  );
+  await page.getByText('100 per 1m').waitFor();
+  assert.match((await page.locator('.queue-settings').textContent()) ?? '', /Attempts3Backoff10s to 1m.*Lock30s.*10m.*14d/);
   await click('Add job');
   await dialog.getByLabel('Data').fill('cat.png');
   await click('Add', dialog);

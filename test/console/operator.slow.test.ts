@@ -45,8 +45,9 @@ async function brokerSteps(context: TestContext, page: Page, cluster: TestCluste
     await page.getByRole('region', { name: 'Brokers', exact: true }).getByRole('link', { name: /^2\b/ }).click();
     await page.getByRole('button', { name: 'Drain', exact: true }).click();
     await confirm(page, 'Drain');
-    await page.getByText('draining', { exact: true }).waitFor();
+    await page.getByText('drained', { exact: true }).waitFor();
     await page.getByText('of 0 replicas').waitFor();
+    await page.getByText('jackdaw broker remove 2').waitFor();
     const { topics } = await (await cluster.client()).fetchMetadata(null);
     assert.ok(topics.every(({ partitions }) => partitions.every(({ replicas }) => !replicas.includes(2))));
     await page.getByRole('button', { name: 'Restore', exact: true }).click();
@@ -108,9 +109,8 @@ async function accessSteps(context: TestContext, page: Page, cluster: TestCluste
     await page.getByRole('button', { name: 'Add a user', exact: true }).click();
     await page.getByRole('textbox', { name: 'Name', exact: true }).fill('carl');
     await page.getByLabel('Password', { exact: true }).fill('carls secret');
-    await page.getByLabel('Mechanism').selectOption('SCRAM-SHA-256');
     await confirm(page, 'Save');
-    await page.getByRole('row', { name: /carl SCRAM-SHA-256/ }).waitFor();
+    await page.getByRole('row', { name: /carl SCRAM-SHA-\d+, SCRAM-SHA-\d+/ }).waitFor();
     await removeRow(page, page.getByRole('row', { name: /carl/ }));
     assert.deepEqual(
       (await listUsers(client)).map(({ name }) => name),
@@ -124,10 +124,9 @@ async function accessSteps(context: TestContext, page: Page, cluster: TestCluste
     await page.getByRole('textbox', { name: 'Principal', exact: true }).fill('User:carl');
     await page.getByLabel('Permission').selectOption('deny');
     await page.getByLabel('Operation').selectOption('describe-configs');
-    await page.getByLabel('Pattern type').selectOption('prefixed');
-    await page.getByRole('textbox', { name: 'Name', exact: true }).fill('inv');
+    await page.getByRole('textbox', { name: 'Name', exact: true }).fill('inv*');
     await confirm(page, 'Add');
-    const row = page.getByRole('row', { name: /User:carl deny describe-configs topic inv/ });
+    const row = page.getByRole('row', { name: /User:carl deny describe-configs topic inv\*/ });
     await row.waitFor();
     assert.equal((await listAcls(client)).length, 1);
     await removeRow(page, row);
@@ -140,7 +139,7 @@ async function accessSteps(context: TestContext, page: Page, cluster: TestCluste
     await page.getByLabel('Entity type').selectOption('client-id');
     await page.getByRole('textbox', { name: 'Name', exact: true }).fill('importer');
     await page.getByRole('combobox', { name: 'Quota', exact: true }).selectOption('consumer_byte_rate');
-    await page.getByRole('textbox', { name: 'Quota value', exact: true }).fill('1048576');
+    await page.getByRole('textbox', { name: 'Quota value', exact: true }).fill('1MiB');
     await confirm(page, 'Save');
     const row = page.getByRole('row', { name: /client-id importer consumer_byte_rate 1(\.0)? Mi?B\/s/ });
     await row.waitFor();

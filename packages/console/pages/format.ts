@@ -2,19 +2,11 @@
  * Pure functions that format numbers, sizes, times and client-supplied text for display. Values keep a similar width at any
  * magnitude, so that columns do not shift during live updates.
  */
+import { formatBytes } from '@jackdaw/base/notation';
 
-const sizeUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-
-/** 1536 → `1.5 KiB`. */
+/** 1536 → `1.5 KiB`. A rate may have a fraction. */
 export function bytes(count: number): string {
-  let value = Math.abs(count);
-  let unit = 0;
-  while (value >= 999.5 && unit < sizeUnits.length - 1) {
-    value /= 1024;
-    unit++;
-  }
-  const text = unit === 0 ? String(Math.round(value)) : value.toFixed(value < 10 ? 1 : 0);
-  return `${count < 0 ? '-' : ''}${text} ${sizeUnits[unit]}`;
+  return formatBytes(Math.round(count));
 }
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
@@ -37,7 +29,10 @@ export function short(value: number): string {
   return `${value < 0 ? '-' : ''}${text}${units[unit]}`;
 }
 
-/** 850 → `850 ms`, 2400 → `2.4 s`, 90000 → `1 min 30 s`. */
+/**
+ * Formats a measured time: 850 → `850 ms`, 2400 → `2.4 s`, 90000 → `1 min 30 s`. A setting is shown with the CLI's
+ * `formatDuration` instead, because users type that form.
+ */
 export function duration(ms: number): string {
   if (ms < 10 && ms % 1 !== 0) return `${ms.toFixed(1)} ms`;
   if (ms < 1000) return `${Math.round(ms)} ms`;
@@ -94,10 +89,6 @@ export function localTime(at: number): string {
 /** Formats a timestamp for a `datetime-local` input. Returns an empty text for an invalid time. */
 export function inputTime(at: number): string {
   return isTime(at) ? localTime(at).slice(0, 19).replace(' ', 'T') : '';
-}
-
-export function clock(at: number): string {
-  return localTime(at).slice(11);
 }
 
 /** The browser's offset from UTC at that time, such as `UTC`, `UTC-5` or `UTC+5:30`. For an invalid time, the current offset. */

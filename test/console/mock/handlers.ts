@@ -71,6 +71,7 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ['GET topics/*/usage', () => topicUsage],
   ['GET groups/*', (cluster, request) => cluster.groupDetail(groupOf(cluster, request))],
   ['DELETE groups/*', (cluster, request) => ({ ok: cluster.groups.delete(groupOf(cluster, request).id) })],
+  ['GET groups/*/transactions', () => ({ transactions: [] })],
   ['GET groups/*/unread', unreadRecords],
   ['POST groups/*/offsets', moveOffsets],
   [
@@ -90,8 +91,11 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ['GET transactions', transactions],
   ['POST transactions/*/abort', () => ({})],
   ['GET moves', ({ isBalancePaused }) => ({ isPaused: isBalancePaused, moves })],
-  ['POST moves', () => ({})],
-  ['DELETE moves', () => ({ ok: moves.splice(0).length })],
+  [
+    'POST moves',
+    (_cluster, { body }) => ({ moves: [{ topic: body?.['topic'], partition: 0, from: [1, 2, 3], to: body?.['to'] }] }),
+  ],
+  ['DELETE moves', () => ({ cancelled: moves.splice(0) })],
   ['PUT balance', (cluster, { body }) => ({ isPaused: (cluster.isBalancePaused = body?.['isPaused'] === true) })],
   ['GET mirrors', (_cluster, request) => Object.assign({ mirrors }, pageOf(mirroredTopics, request, nameOfCopy))],
   ['PUT mirrors/*', () => ({})],

@@ -63,6 +63,7 @@ export class MockServer {
     await new Promise<void>((resolve) => this.#server.listen(this.#port, '127.0.0.1', resolve));
     this.#port = (this.#server.address() as AddressInfo).port;
     this.#timer = setInterval(() => {
+      this.send({ type: 'heartbeat', data: null });
       this.send({ type: 'overview', data: this.cluster.overview() });
       this.send({ type: 'history', data: this.cluster.historyPoint(Date.now()) });
     }, overviewMs);

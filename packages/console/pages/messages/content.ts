@@ -15,13 +15,15 @@ export function jsonOf(value: Bytes | null): Json | undefined {
 }
 
 const previewLength = 300;
+const previewBytes = 24;
 
-/** Returns a one-line preview for the message list. */
-export function preview(value: Bytes | null): string {
+/** Returns a one-line preview for the message list. An ellipsis marks one that is incomplete. */
+export function preview(value: Bytes | null, maxLength = previewLength, maxBytes = previewBytes): string {
   if (value === null) return 'null';
-  if (value.data !== undefined) return visibleLine(value.data.json.slice(0, previewLength));
-  if (value.text !== undefined) return visibleLine(value.text.slice(0, previewLength));
-  return hexOf(rawBytes(value).subarray(0, 24));
+  const mark = (isCut: boolean): string => (isCut || value.isCut === true ? '…' : '');
+  const text = value.data?.json ?? value.text;
+  if (text !== undefined) return visibleLine(text.slice(0, maxLength)) + mark(text.length > maxLength);
+  return hexOf(rawBytes(value).subarray(0, maxBytes)) + mark(value.size > maxBytes);
 }
 
 export function rawBytes({ text, base64 = '' }: Bytes): Uint8Array {

@@ -1,27 +1,30 @@
-// A link that downloads records. The browser streams a download to disk but does not show its error, so the link first checks
-// that the broker accepts the request.
+// The controls that download records. A browser does not show why a download has failed, so they report that themselves.
 import type { ComponentChildren } from 'preact';
+import type { MessageQuery, TopicDetail } from '../../src/contract.ts';
 import { useAction } from '../state/action.ts';
-import { apiUrl, call, type Query } from '../state/api.ts';
+import { apiUrl, call } from '../state/api.ts';
 
 interface DownloadProps {
   readonly topic: string;
-  readonly query: Query;
-  readonly file: string;
+  readonly query: MessageQuery;
+  readonly format: 'ndjson' | 'csv';
   readonly children: ComponentChildren;
 }
 
-export function DownloadLink({ topic, query, file, children }: DownloadProps) {
+/** Downloads a search result. It may be large, so the browser streams it to disk, and the link checks the request first. */
+export function DownloadLink({ topic, query, format, children }: DownloadProps) {
   const { run, isBusy } = useAction({ title: 'Download', usesNotice: true });
-  const path = ['topics', topic, 'download'];
-  const href = apiUrl(path, query);
+  const href = apiUrl(['topics', topic, 'download'], { ...query, format });
+  const file = `${topic}.${format}`;
   async function download(): Promise<void> {
-    // The response to HEAD has no body, so the error's message needs a second request.
-    await call(path, { method: 'HEAD', query }).catch(async (error: unknown) => {
-      await call(path, { query: { ...query, limit: 1 } });
-      throw error;
-    });
-    Object.assign(document.createElement('a'), { href, download: file }).click();
+    // A trial request for the download itself would appear in the audit trail as a second export.
+    await call(['topics', topic, 'filter'], { query: { ...query } });
+    const { partitionList } = await call<TopicDetail>(['topics', topic]);
+    const offline = partitionList.find(({ partition, end }) => end === null && partition === (query.partition ?? partition));
+    if (offline !== undefined) {
+      throw new Error(`Partition ${offline.partition} is offline. Wait until it has a leader, or choose another partition.`);
+    }
+    save(href, file);
   }
   function onClick(event: MouseEvent): void {
     event.preventDefault();
@@ -32,4 +35,17 @@ export function DownloadLink({ topic, query, file, children }: DownloadProps) {
       {children}
     </a>
   );
+}
+
+/** Leaves the browser time to read a file before its memory is released. */
+const blobLifetimeMs = 60_000;
+
+export function saveJson(json: string, file: string): void {
+  const url = URL.createObjectURL(new Blob([json, '\n'], { type: 'application/json' }));
+  save(url, file);
+  setTimeout(() => URL.revokeObjectURL(url), blobLifetimeMs);
+}
+
+function save(href: string, file: string): void {
+  Object.assign(document.createElement('a'), { href, download: file }).click();
 }

@@ -2,11 +2,13 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Bytes, Message } from '../../src/contract.ts';
-import { bytes, clock, exactTime, visible, visibleLine, zoneAt } from '../format.ts';
+import { bytes, exactTime, localTime, plural, visible, visibleLine, zoneAt } from '../format.ts';
+import { ActionButton } from '../parts/form.tsx';
 import { Badge, Copy } from '../parts/texts.tsx';
+import { call } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
 import { consumeArguments, hexDump, jsonOf, keyOfMessage, preview } from './content.ts';
-import { DownloadLink } from './download-link.tsx';
+import { saveJson } from './download-link.tsx';
 import { JsonTree } from './json-tree.tsx';
 import { ResendButton } from './resend-dialog.tsx';
 
@@ -21,11 +23,14 @@ interface ListProps<Row> {
 
 export function MessageList<Row extends Message>({ topic, messages, onOpen, isFirstOpen, actionsOf }: ListProps<Row>) {
   const [open, setOpen] = useState(isFirstOpen === true && messages[0] !== undefined ? keyOfMessage(messages[0]) : null);
+  // Rows on both sides of a change of daylight saving time each show their zone.
+  const zones = new Set(messages.map(({ timestamp }) => zoneAt(timestamp)));
+  const timeText = zones.size === 1 ? localTime : exactTime;
   return (
     <ul class="messages" aria-label="Messages">
       {messages.length > 0 && (
         <li class="message-headings" aria-hidden="true">
-          <span>Time ({zoneAt(messages[0]?.timestamp ?? Number.NaN)})</span>
+          <span>{zones.size === 1 ? `Time (${[...zones].join()})` : 'Time'}</span>
           <span>Partition:offset</span>
           <span>Key</span>
           <span>Value</span>
@@ -45,7 +50,7 @@ export function MessageList<Row extends Message>({ topic, messages, onOpen, isFi
                 if (!isOpen) onOpen?.();
               }}
             >
-              <time title={exactTime(message.timestamp)}>{clock(message.timestamp)}</time>
+              <time title={exactTime(message.timestamp)}>{timeText(message.timestamp)}</time>
               <span class="place" title="partition and offset">
                 {message.partition}
                 <span class="quiet">:{message.offset}</span>
@@ -69,9 +74,14 @@ function isCommitted({ status = 'committed' }: Message): boolean {
 }
 
 function Details({ topic, message, actions }: { topic: string; message: Message; actions: ComponentChildren }) {
-  const { partition, offset, key, value, headers, timestamp } = message;
+  const [whole, setWhole] = useState<Message | null>(null);
+  const { partition, offset, key, value, headers, omittedHeaders = 0, timestamp } = whole ?? message;
   const isolation = isCommitted(message) ? {} : { isolation: 'read_uncommitted' as const };
-  const query = { partition, from: String(offset), limit: 1, ...isolation };
+  const isCut = omittedHeaders > 0 || [key, value, ...headers.map((header) => header.value)].some((part) => part?.isCut);
+  const file = `${topic}-${partition}-${offset}`;
+  const load = <Result,>(format?: 'ndjson') =>
+    call<Result>(['topics', topic, 'record'], { query: { partition, offset, format, ...isolation } });
+  const decoded = value?.data?.json;
   return (
     <div class="message-details">
       <Content title="Value" value={value} />
@@ -83,19 +93,28 @@ function Details({ topic, message, actions }: { topic: string; message: Message;
             {headers.map((header, index) => (
               <div key={index}>
                 <dt>{visibleLine(header.key)}</dt>
-                <dd>{preview(header.value)}</dd>
+                <dd>{preview(header.value, Infinity, Infinity)}</dd>
               </div>
             ))}
           </dl>
+          {omittedHeaders > 0 && <p class="quiet">and {plural(omittedHeaders, 'more header')}</p>}
         </section>
       )}
       <footer>
         <span class="quiet">
           Partition {partition}, offset {offset}, {exactTime(timestamp)}
         </span>
-        <DownloadLink topic={topic} query={query} file={`${topic}-${partition}-${offset}.json`}>
-          Download
-        </DownloadLink>
+        {isCut && <ActionButton title="Show all" class="small" onRun={async () => setWhole(await load<Message>())} />}
+        <ActionButton
+          title="Download"
+          class="small"
+          onRun={async () => saveJson(JSON.stringify(await load('ndjson')), `${file}.json`)}
+        />
+        {decoded !== undefined && (
+          <button type="button" class="small" onClick={() => saveJson(decoded, `${file}-value.json`)}>
+            Download decoded
+          </button>
+        )}
         {actions === undefined && (
           <ResendButton title="Resend" topic={topic} query={isolation} ranges={[{ partition, from: offset, to: offset + 1 }]} />
         )}
@@ -155,7 +174,7 @@ function Content({ title, value }: { title: string; value: Bytes | null }) {
       {view === 'hex' && <pre class="content">{hexDump(value)}</pre>}
       {value.data?.warning !== undefined && <p class="quiet">Warning: {visible(value.data.warning)}</p>}
       {value.decodeError !== undefined && <p class="quiet">Not decoded: {visible(value.decodeError)}</p>}
-      {value.isCut === true && <p class="quiet">The value is truncated. Download the message to see all of it.</p>}
+      {value.isCut === true && <p class="quiet">This is only the start. Choose Show all to see the rest.</p>}
     </section>
   );
 }

@@ -1,9 +1,9 @@
-// Names the stuck and slow groups, the queues without workers and the topics with new dead letters. The panel is hidden while
-// there are none.
+// Names damaged partitions, backup problems, stuck and slow groups, queues without workers and topics with new dead letters. The
+// panel is hidden while there are none.
 import type { Attention as AttentionData, DeadLetterSummary, StalledGroup } from '../../src/contract.ts';
 import { count, plural } from '../format.ts';
 import { seconds } from '../parts/lag.tsx';
-import { Badge, Name, When } from '../parts/texts.tsx';
+import { Badge, Name, Prose, When } from '../parts/texts.tsx';
 import { useApi } from '../state/query.ts';
 import { linkTo, route } from '../state/route.ts';
 import { unreadLink } from '../views/unread-records.tsx';
@@ -16,8 +16,16 @@ export function Attention() {
   const query = { stuckAfterMs: route.value.query.get('stuckAfterMs') };
   const { data } = useApi<AttentionData>(['attention'], { query, everyMs: refreshMs });
   if (data === null) return null;
-  const { stalledGroups: groups, deadLetters, uncheckedTopics, queuesWithoutWorkers: queues = [] } = data;
-  if (groups?.total === 0 && deadLetters.length + uncheckedTopics + queues.length === 0) return null;
+  const {
+    stalledGroups: groups,
+    deadLetters,
+    uncheckedTopics,
+    queuesWithoutWorkers: queues = [],
+    backupProblems = [],
+    damagedPartitions = [],
+  } = data;
+  const others = deadLetters.length + uncheckedTopics + queues.length + backupProblems.length + damagedPartitions.length;
+  if (groups?.total === 0 && others === 0) return null;
   const moreGroups = groups === null ? 0 : groups.total - groups.items.length;
   const shownQueues = queues.slice(0, maxTopics);
   const moreTopics = deadLetters.slice(maxTopics);
@@ -27,6 +35,25 @@ export function Attention() {
         <h2>Needs attention</h2>
       </header>
       <ul>
+        {damagedPartitions.map(({ brokerId, names }) => (
+          <li key={brokerId}>
+            <Badge tone="bad">damaged data</Badge>
+            <p>
+              Broker {brokerId} has damaged data in <Name text={names.join(', ')} />
+            </p>
+          </li>
+        ))}
+        {backupProblems.map((problem) => (
+          <li key={problem}>
+            <Badge tone="bad">backup</Badge>
+            <p>
+              <Prose text={problem} />
+            </p>
+            <a class="button small" href={linkTo(['backup'])}>
+              Show backup
+            </a>
+          </li>
+        ))}
         {groups?.items.map(
           (group) => !shownQueues.some(({ name }) => name === group.id) && <GroupItem key={group.id} group={group} />,
         )}

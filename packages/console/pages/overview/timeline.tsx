@@ -65,7 +65,8 @@ function IncidentCard({ incident }: { incident: Entry }) {
   const { main, leadersMs } = incident;
   const [first] = incident.events;
   if (first === undefined || main === undefined) return null;
-  const hasLostConnection = first.sinceMs > 0;
+  const isTimeUnknown = incident.events.some((event) => event.isTimeUnknown);
+  const hasLostConnection = first.sinceMs > 0 && !isTimeUnknown;
   // The fault began at an unknown time before the verdict, so a duration would understate the interruption.
   const isSidelining = incident.events.some(({ kind }) => kind === 'broker-sidelined');
   return (
@@ -81,7 +82,8 @@ function IncidentCard({ incident }: { incident: Entry }) {
         )}
         <When at={incident.at} />
       </h3>
-      {incident.isFailover && !isSidelining && leadersMs !== null && leadersMs > 0 && (
+      {isTimeUnknown && <p class="quiet">The durations are unknown, because this broker learned of the incident late.</p>}
+      {incident.isFailover && !isSidelining && !isTimeUnknown && leadersMs !== null && leadersMs > 0 && (
         <p class="headline">
           <strong>{duration(leadersMs)}</strong> from {hasLostConnection ? 'the lost connection' : 'detection'} until all affected
           partitions had a leader
@@ -91,7 +93,11 @@ function IncidentCard({ incident }: { incident: Entry }) {
         <ol class="events">
           {hasLostConnection && <LostConnection />}
           {incident.events.map((event) => (
-            <Event key={event.id} event={incident.title === undefined ? event : { ...event, sinceMs: event.at - first.at }} />
+            <Event
+              key={event.id}
+              isTimed={!isTimeUnknown}
+              event={incident.title === undefined ? event : { ...event, sinceMs: event.at - first.at }}
+            />
           ))}
         </ol>
       )}
@@ -113,14 +119,14 @@ function LostConnection() {
   );
 }
 
-function Event({ event }: { event: TimelineEvent }) {
+function Event({ event, isTimed }: { event: TimelineEvent; isTimed: boolean }) {
   return (
     <li title={exactTime(event.at)}>
-      <span class="since">{event.sinceMs === 0 ? '0 ms' : `+${duration(event.sinceMs)}`}</span>
+      <span class="since">{!isTimed ? '–' : event.sinceMs === 0 ? '0 ms' : `+${duration(event.sinceMs)}`}</span>
       <i class={`dot ${tones[event.kind]}`} />
       <span>
         {visibleLine(event.text)}
-        {event.kind === 'leaders-moved' && event.lastMs > event.sinceMs && `, the last at +${duration(event.lastMs)}`}
+        {isTimed && event.kind === 'leaders-moved' && event.lastMs > event.sinceMs && `, the last at +${duration(event.lastMs)}`}
       </span>
     </li>
   );

@@ -1,6 +1,8 @@
 // Dialogs for creating an ACL, a user and a quota.
 import { useState } from 'preact/hooks';
-import type { AclRow, NewUser, QuotaRow } from '../../src/contract.ts';
+import { aclPrincipalOf, parseAclResourceName, quotaTypes } from '@jackdaw/base/notation';
+import type { AclRow, NewUser, QuotaRow, SavedUser } from '../../src/contract.ts';
+import { announce } from '../state/action.ts';
 import { call } from '../state/api.ts';
 import { useDraft } from '../state/draft.ts';
 import { Dialog } from './dialog.tsx';
@@ -29,23 +31,25 @@ const operations = choices(
 );
 
 export function AclDialog({ onClose }: FormProps) {
-  const [row, setRow] = useDraft<AclRow>('access.row', {
+  const [row, setRow] = useDraft<Omit<AclRow, 'patternType'>>('access.row', {
     principal: 'User:',
     host: '*',
     operation: 'read',
     permission: 'allow',
     resourceType: 'topic',
     resourceName: '',
-    patternType: 'literal',
   });
-  const set = (name: keyof AclRow) => (value: string) => setRow({ ...row, [name]: value });
+  const set = (name: keyof typeof row) => (value: string) => setRow({ ...row, [name]: value });
+  const principal = aclPrincipalOf(row.principal.trim());
+  const { name: resourceName, isPrefix } = parseAclResourceName(row.resourceName.trim());
+  const body: AclRow = { ...row, principal, host: row.host.trim(), resourceName, patternType: isPrefix ? 'prefixed' : 'literal' };
   return (
     <Dialog
       title="Add an ACL"
       action="Add"
-      isReady={row.resourceName !== '' && /^\w+:./.test(row.principal)}
+      isReady={resourceName !== '' && /^\w+:./.test(principal)}
       onClose={onClose}
-      onConfirm={() => call(['acls'], { method: 'POST', body: row })}
+      onConfirm={() => call(['acls'], { method: 'POST', body })}
     >
       <Field
         label="Principal"
@@ -64,17 +68,13 @@ export function AclDialog({ onClose }: FormProps) {
           choices={choices('topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user')}
           onText={(kind) => setRow({ ...row, resourceType: kind, resourceName: kind === 'cluster' ? 'kafka-cluster' : '' })}
         />
-        <Select
-          label="Pattern type"
-          value={row.patternType}
-          choices={[
-            { value: 'literal', text: 'literal' },
-            { value: 'prefixed', text: 'prefixed' },
-          ]}
-          onText={set('patternType')}
+        <Field
+          label="Name"
+          value={row.resourceName}
+          onText={set('resourceName')}
+          hint="orders, orders-* for a prefix, or * for all"
         />
       </div>
-      <Field label="Name" value={row.resourceName} onText={set('resourceName')} hint="* matches all resources" />
       <Field label="Host address" value={row.host} onText={set('host')} hint="* matches all hosts" />
     </Dialog>
   );
@@ -83,56 +83,55 @@ export function AclDialog({ onClose }: FormProps) {
 export function UserDialog({ onClose }: FormProps) {
   const [name, setName] = useDraft('access.name', '');
   const [password, setPassword] = useState('');
-  const [mechanism, setMechanism] = useDraft('access.mechanism', 'SCRAM-SHA-512');
-  const body: NewUser = { name, password, mechanism };
+  async function add(): Promise<void> {
+    const body: NewUser = { name, password, isNew: true };
+    const { warning } = await call<SavedUser>(['users'], { method: 'POST', body });
+    if (warning !== undefined) announce(`User ${name} was added. Warning: ${warning}`, 'warn');
+  }
   return (
-    <Dialog
-      title="Add a user"
-      action="Save"
-      isReady={name !== '' && password !== ''}
-      onClose={onClose}
-      onConfirm={() => call(['users'], { method: 'POST', body })}
-    >
-      <Field
-        label="Name"
-        value={name}
-        onText={setName}
-        hint="For an existing user, this sets only the selected mechanism. Use Change password to replace all."
-      />
+    <Dialog title="Add a user" action="Save" isReady={name !== '' && password !== ''} onClose={onClose} onConfirm={add}>
+      <Field label="Name" value={name} onText={setName} />
       <Field label="Password" type="password" value={password} onText={setPassword} autoComplete="new-password" />
-      <Select label="Mechanism" value={mechanism} choices={choices('SCRAM-SHA-512', 'SCRAM-SHA-256')} onText={setMechanism} />
     </Dialog>
   );
 }
 
-const quotaKinds = [
-  { value: 'producer_byte_rate', text: 'Produce rate (bytes/s)' },
-  { value: 'consumer_byte_rate', text: 'Consume rate (bytes/s)' },
-  { value: 'request_percentage', text: 'Request time (%)' },
-  { value: 'controller_mutation_rate', text: 'Partition mutations per second' },
-];
+const quotaTitles: Readonly<Record<string, string>> = {
+  producer_byte_rate: 'Produce rate (bytes/s)',
+  consumer_byte_rate: 'Consume rate (bytes/s)',
+  request_percentage: 'Request time (%)',
+  controller_mutation_rate: 'Partition mutations per second',
+  connection_creation_rate: 'New connections per second',
+};
 
 export function QuotaDialog({ onClose }: FormProps) {
   const [type, setType] = useDraft('access.type', 'user');
   const [name, setName] = useDraft('access.name', '');
   const [kind, setKind] = useDraft('access.kind', 'producer_byte_rate');
   const [limit, setLimit] = useDraft('access.limit', '');
-  const body: QuotaRow = { entity: { [type]: name === '' ? null : name }, quotas: { [kind]: Number(limit) } };
+  const offered = quotaTypes.filter(({ isForIp }) => isForIp === (type === 'ip'));
+  const quota = offered.find(({ key }) => key === kind) ?? offered[0];
+  if (quota === undefined) return null;
+  const save = async (): Promise<void> => {
+    const value = quota.parse(limit.trim());
+    if (value === null) throw new Error(`"${limit}" is not ${quota.expected}; for example ${quota.example}`);
+    const body: QuotaRow = { entity: { [type]: name === '' ? null : name }, quotas: { [quota.key]: value } };
+    await call(['quotas'], { method: 'POST', body });
+  };
   return (
-    <Dialog
-      title="Set a quota"
-      action="Save"
-      isReady={limit !== '' && Number(limit) > 0}
-      onClose={onClose}
-      onConfirm={() => call(['quotas'], { method: 'POST', body })}
-    >
+    <Dialog title="Set a quota" action="Save" isReady={limit !== ''} onClose={onClose} onConfirm={save}>
       <div class="pair">
         <Select label="Entity type" value={type} choices={choices('user', 'client-id', 'ip')} onText={setType} />
         <Field label="Name" value={name} onText={setName} placeholder="default entity" />
       </div>
       <div class="pair">
-        <Select label="Quota" value={kind} choices={quotaKinds} onText={setKind} />
-        <Field label="Quota value" value={limit} onText={setLimit} inputMode="decimal" />
+        <Select
+          label="Quota"
+          value={quota.key}
+          choices={offered.map(({ key }) => ({ value: key, text: quotaTitles[key] ?? key }))}
+          onText={setKind}
+        />
+        <Field label="Quota value" value={limit} onText={setLimit} placeholder={`such as ${quota.example}`} />
       </div>
     </Dialog>
   );

@@ -69,7 +69,9 @@ export function BrokerTable({ brokers, isFull = false }: { brokers: readonly Bro
   );
 }
 
-export function State({ row: { state, fault } }: { row: BrokerRow }) {
+export function State({ row: { state, fault, drain, isUnreachable } }: { row: BrokerRow }) {
+  if (isUnreachable === true) return <Badge tone="bad">unreachable</Badge>;
+  if (drain === 'done') return <Badge tone="quiet">{state === 'draining' ? 'drained' : `drained, ${state}`}</Badge>;
   if (fault === undefined || state === 'offline') return <Badge tone={tones[state]}>{state}</Badge>;
   return <Badge tone="warn">{fault.isSidelined ? 'sidelined' : 'sick'}</Badge>;
 }

@@ -1,7 +1,8 @@
 // The config table of a topic or broker, with each key's value, source and default.
 import { useState } from 'preact/hooks';
+import { formatDuration } from '@jackdaw/base/notation';
 import type { ConfigEntry, ConfigPatch, ConfigPatchResult } from '../../src/contract.ts';
-import { bytes, count, duration, visibleLine } from '../format.ts';
+import { bytes, count, visibleLine } from '../format.ts';
 import { call } from '../state/api.ts';
 import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
@@ -123,11 +124,11 @@ function columnsFor(mayChange: boolean, onEdit: (entry: ConfigEntry) => void): r
   ];
 }
 
-/** Formats a duration or size config for humans. For example, `retention.ms=604800000` is shown as 7 d. */
+/** Formats a duration or size config for humans. For example, `retention.ms=604800000` is shown as 7d. */
 function meaningOf(name: string, value: string | null): string {
   const number = Number(value);
   if (value === null || value === '' || !(number >= 1000) || number > Number.MAX_SAFE_INTEGER) return '';
-  if (name.endsWith('.ms')) return duration(number);
+  if (name.endsWith('.ms')) return formatDuration(number);
   return name.endsWith('.bytes') ? bytes(number) : '';
 }
 

@@ -1,7 +1,8 @@
 // The choice to change a group's offsets while its consumers run, and the report of who has the partitions afterwards.
 import { useState } from 'preact/hooks';
 import type { GroupDetail, LiveReport, LiveRequest } from '../../src/contract.ts';
-import { plural, visibleLine } from '../format.ts';
+import { exactTime, plural, visibleLine } from '../format.ts';
+import { now } from '../state/live.ts';
 import { Select } from './fields.tsx';
 
 const maxNamed = 3;
@@ -81,7 +82,27 @@ export function LiveOwners({ report }: { report: LiveReport | undefined }) {
           {plural(owners.length, 'new offset')}.
         </p>
       )}
-      {typeof report?.protection === 'string' && <p>{sentence(report.protection)}</p>}
+      {report?.protectedUntilMs !== undefined && <p>{protectionText('the new offsets', report.protectedUntilMs)}</p>}
     </div>
+  );
+}
+
+function protectionText(subject: string, untilMs: number): string {
+  const effect = 'A commit that may be an old position is acknowledged but not stored.';
+  return `A live reset protects ${subject} until ${exactTime(untilMs)}. ${effect}`;
+}
+
+export function ProtectedOffsets({ group: { protectedOffsets = [] } }: { group: GroupDetail }) {
+  const times = new Set(protectedOffsets.map(({ untilMs }) => untilMs).filter((untilMs) => untilMs > now.value));
+  const namesAt = (time: number): string =>
+    listed(protectedOffsets.filter(({ untilMs }) => untilMs === time).map(({ topic, partition }) => `${topic}-${partition}`));
+  return (
+    <>
+      {Array.from(times, (time) => (
+        <p key={time} class="note">
+          {protectionText(namesAt(time), time)}
+        </p>
+      ))}
+    </>
   );
 }

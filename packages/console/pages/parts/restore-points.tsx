@@ -5,6 +5,7 @@ import { bytes, count, exactTime } from '../format.ts';
 import { clusterCommand, localCommand, quoted } from '../state/command.ts';
 import { useApi } from '../state/query.ts';
 import { changeQuery, route } from '../state/route.ts';
+import { session } from '../state/session.ts';
 import { QueryField, QueryTime, timeOf } from './query-fields.tsx';
 import { Table, type Column } from './table.tsx';
 import { Badge, Command } from './texts.tsx';
@@ -18,22 +19,28 @@ interface PointsProps {
 export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
   const { query } = route.value;
   const time = timeOf(query.get('until'));
+  const topic = query.get('topic')?.trim() ?? '';
+  const devOptions = session.value?.devOptions ?? null;
   const before = query.get('before') ?? null;
   // The time input has a resolution of one second. Add 999 ms to include every restore point within the chosen second.
   const at = before === null && Number.isFinite(time) ? time + 999 : null;
-  const { data, reload } = useApi<RestorePointsData>(['backup', 'points'], { query: { at, before }, everyMs: null });
+  const { data, reload } = useApi<RestorePointsData>(['backup', 'points'], { query: { at, before, topic }, everyMs: null });
   // Reload for a new restore point only while the list is empty. If rows shifted under the pointer, the user could copy the
   // restore command of the wrong point.
   const hasRows = (data?.points.length ?? 0) > 0;
   useEffect(() => {
     if (!hasRows && newestPoint !== null) reload();
   }, [newestPoint]);
-  const topic = query.get('topic')?.trim() ?? '';
   function commandOf(point: number): string {
-    const restore = `restore --from ${quoted(store)} --backup ${quoted(backupId)} --point ${point} -c server.properties`;
-    if (topic === '') return localCommand(restore);
-    return clusterCommand(`${restore} ${quoted(`--topic=${topic}`)} ${quoted(`--as=${topic}-restored`)}`);
+    const restore = `restore --from ${quoted(store)} --backup ${quoted(backupId)} --point ${point}`;
+    if (topic === '') return localCommand(`${restore} -c server.properties`);
+    const names = `${quoted(`--topic=${topic}`)} ${quoted(`--as=${topic}-restored`)}`;
+    // A development cluster has no config file. The CLI finds its key by itself.
+    return clusterCommand(
+      devOptions === null ? `${restore} -c server.properties ${names}` : `${restore} ${names} ${devOptions}`.trimEnd(),
+    );
   }
+  const keySource = devOptions === null ? 'server.properties, which stands for a broker’s config' : 'the cluster’s directory';
   function showNewest(): void {
     changeQuery({ until: null, before: null });
     reload();
@@ -41,7 +48,10 @@ export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
   const commandColumn: Column<RestorePoint> = {
     id: 'command',
     title: 'Restore command',
-    cell: ({ point, contents }) => (contents === null ? 'This point cannot be restored.' : <Command text={commandOf(point)} />),
+    cell: ({ point, contents }) => {
+      if (contents === null) return 'This point cannot be restored.';
+      return contents.hasTopic === false ? 'This point does not have the topic.' : <Command text={commandOf(point)} />;
+    },
   };
   return (
     <section class="restore-points" aria-label="Restore points">
@@ -52,9 +62,10 @@ export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
       </div>
       <p class="quiet">
         {topic === ''
-          ? 'Run the same command on each stopped, empty node of a new cluster. Its config needs the encryption key. ' +
+          ? 'Run the same command on each stopped, empty node of a new cluster. server.properties is that node’s config, ' +
+            'and needs the encryption key. ' +
             'Add --broker-ids unless its voters are exactly the present brokers.'
-          : "The command creates a new topic in this cluster. It reads the encryption key from a broker's config."}{' '}
+          : `The command creates a new topic in this cluster. It reads the encryption key from ${keySource}.`}{' '}
         Add --dry-run to see what it would restore.
       </p>
       <Table

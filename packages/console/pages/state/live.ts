@@ -79,7 +79,7 @@ function watchBroker(): void {
     retryLater();
   }
   if (stream === null) return;
-  if (++streamIdleSeconds >= maxStreamIdleSeconds && can('describeCluster')) connect();
+  if (++streamIdleSeconds >= maxStreamIdleSeconds) connect();
   if (++secondsSinceProbe < probeIntervalSeconds || isProbing) return;
   secondsSinceProbe = 0;
   isProbing = true;
@@ -105,7 +105,7 @@ function connect(): void {
   }
   if (document.hidden) return;
   // The ids of timeline events are local to a broker, and a load balancer could send a separate request to another one.
-  const source = new EventSource(apiUrl(['events'], { backlog: true }));
+  const source = new EventSource(apiUrl(['events'], { backlog: true, heartbeat: true }));
   stream = source;
   source.addEventListener('open', () => void onOpen(source));
   source.addEventListener('error', () => {
@@ -113,6 +113,7 @@ function connect(): void {
     close();
     retryLater();
   });
+  on(source, 'heartbeat', () => undefined);
   on<Overview>(source, 'overview', onOverview);
   on<TimelineEvent[]>(source, 'backlog', (events) => (timeline.value = merged(events, [])));
   on<TimelineEvent>(source, 'timeline', onTimeline);

@@ -3,7 +3,7 @@
  */
 import { computed, signal } from '@preact/signals';
 import type { Login, Session, SignOnRedirect } from '../../src/contract.ts';
-import { call, onLoginRequired } from './api.ts';
+import { ApiError, call, onLoginRequired } from './api.ts';
 
 /** Null until the broker's first response. */
 export const session = signal<Session | null>(null);
@@ -27,6 +27,7 @@ export async function loadSession(): Promise<void> {
 export async function logIn(login: Login): Promise<void> {
   const next = await call<Session>(['session'], { method: 'POST', body: login, isHarmless: true });
   userChanges++;
+  logoutProblem.value = null;
   session.value = next;
 }
 
@@ -36,12 +37,22 @@ export async function signOn(page: string): Promise<void> {
   location.assign(url);
 }
 
+/** Why the last logout ended the session only in this browser. The login page shows it. */
+export const logoutProblem = signal<string | null>(null);
+
 export async function logOut(): Promise<void> {
-  const next = await call<Session>(['session'], { method: 'DELETE' });
+  try {
+    await call(['session'], { method: 'DELETE' });
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.code !== 'LOGOUT_INCOMPLETE') throw error;
+    logoutProblem.value = error.message;
+  }
   userChanges++;
-  session.value = next;
+  requireLogin();
   // The URL may hold a search, which the next user must not see.
   location.replace('#/');
+  // A user with a client certificate is still known.
+  await loadSession();
 }
 
 export function isLoginMissing(): boolean {
@@ -60,7 +71,9 @@ export function usable<Right extends string>(rights: readonly Right[] | undefine
   return session.value?.isReadOnly === false ? (rights ?? []) : [];
 }
 
-onLoginRequired.current = () => {
+function requireLogin(): void {
   const current = session.value;
   if (current !== null) session.value = { ...current, isLoginRequired: true, principal: null };
-};
+}
+
+onLoginRequired.current = requireLogin;

@@ -1,13 +1,15 @@
 // The Access page: ACLs, users and quotas.
-import type { AclRow, QuotaRow, UserRow } from '../../src/contract.ts';
+import { aclResourceName, quotaTypes } from '@jackdaw/base/notation';
+import type { AclRow, DeletedUser, QuotaRow, UserRow } from '../../src/contract.ts';
 import { AclDialog, QuotaDialog, UserDialog } from '../parts/access-dialogs.tsx';
 import { useState } from 'preact/hooks';
-import { bytes, count, visibleLine } from '../format.ts';
+import { plural, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Tabs } from '../parts/fields.tsx';
 import { ChangePassword } from '../parts/password-dialog.tsx';
 import { Search, Table, type Column } from '../parts/table.tsx';
 import { Badge, Empty, Name, Prose } from '../parts/texts.tsx';
+import { announce } from '../state/action.ts';
 import { call } from '../state/api.ts';
 import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
@@ -36,8 +38,7 @@ interface ListProps<Row> {
   readonly kind: 'acls' | 'users' | 'quotas';
   readonly columns: readonly Column<Row>[];
   readonly keyOf: (row: Row) => string;
-  /** Builds the body of the DELETE request for a row. */
-  readonly bodyOf: (row: Row) => unknown;
+  readonly onRemove: (row: Row) => Promise<unknown>;
   /** Renders a row's actions other than Remove. */
   readonly actionsOf?: (row: Row) => preact.ComponentChild;
   readonly add: string;
@@ -55,14 +56,14 @@ function withoutAuthorizer({ message }: Error): { hasNoAuthorizer: true } | null
 }
 
 /** The list shared by ACLs, users and quotas, which differ only in their columns and dialog. */
-function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog }: ListProps<Row>) {
+function List<Row>({ kind, columns, keyOf, onRemove, actionsOf, add, empty, dialog }: ListProps<Row>) {
   const { data } = useApi<ListData<Row>>([kind], { recover: withoutAuthorizer });
   const search = route.value.query.get('search') ?? '';
   const [removed, setRemoved] = useState<Row | null>(null);
   const [isAdding, setIsAdding] = useDraft('access.isAdding', false);
   const searchText = search.toLowerCase();
   const rows = data?.[kind]?.filter((row) => keyOf(row).toLowerCase().includes(searchText)) ?? null;
-  const mayAlter = can('alterCluster');
+  const mayAlter = can(kind === 'quotas' ? 'alterConfigs' : 'alterCluster');
   const remove: Column<Row> = {
     id: 'remove',
     title: '',
@@ -108,7 +109,7 @@ function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog
           action="Remove"
           isDangerous
           onClose={() => setRemoved(null)}
-          onConfirm={() => call([kind], { method: 'DELETE', body: bodyOf(removed) })}
+          onConfirm={() => onRemove(removed)}
         >
           <p>
             <Name text={keyOf(removed)} />
@@ -130,9 +131,9 @@ function Acls() {
       kind="acls"
       columns={aclColumns}
       keyOf={({ principal, permission, operation, resourceType, resourceName, host, patternType }) =>
-        `${principal} ${permission} ${operation} ${resourceType} ${patternType} ${resourceName} ${host}`
+        `${principal} ${permission} ${operation} ${resourceType} ${aclResourceName(resourceName, patternType === 'prefixed')} ${host}`
       }
-      bodyOf={(row) => row}
+      onRemove={(body) => call(['acls'], { method: 'DELETE', body })}
       add="Add an ACL"
       empty="There are no ACLs, so allow.everyone.if.no.acl.found determines access."
       dialog={(props) => <AclDialog {...props} />}
@@ -156,9 +157,8 @@ const aclColumns: readonly Column<AclRow>[] = [
     title: 'Resource',
     cell: ({ resourceType, resourceName, patternType }) => (
       <>
-        <span class="quiet">{visibleLine(resourceType)}</span> <Name text={resourceName} />
-        {patternType === 'prefixed' && '…'}
-        {patternType === 'literal' && resourceName !== '*' && resourceName.includes('*') && <span class="quiet"> (literal)</span>}
+        <span class="quiet">{visibleLine(resourceType)}</span>{' '}
+        <Name text={aclResourceName(resourceName, patternType === 'prefixed')} />
       </>
     ),
   },
@@ -174,13 +174,19 @@ function Users() {
         { id: 'mechanisms', title: 'SCRAM mechanisms', isMinor: true, cell: ({ mechanisms }) => mechanisms.join(', ') },
       ]}
       keyOf={({ name }) => name}
-      bodyOf={({ name }) => ({ name })}
+      onRemove={removeUser}
       actionsOf={({ name }) => <ChangePassword user={name} look="small" />}
       add="Add a user"
       empty="There are no SCRAM users."
       dialog={(props) => <UserDialog {...props} />}
     />
   );
+}
+
+async function removeUser({ name }: UserRow): Promise<void> {
+  const { remainingAcls: acls } = await call<DeletedUser>(['users'], { method: 'DELETE', body: { name } });
+  if (acls !== null && acls > 0)
+    announce(`User ${name} was removed. The ACLs tab still lists its ${plural(acls, 'ACL')}.`, 'warn');
 }
 
 function entityText(entity: QuotaRow['entity']): string {
@@ -190,8 +196,7 @@ function entityText(entity: QuotaRow['entity']): string {
 }
 
 function quotaText(key: string, value: number): string {
-  if (key.endsWith('_byte_rate')) return `${bytes(value)}/s`;
-  return key === 'request_percentage' ? `${value} %` : count(value);
+  return quotaTypes.find((type) => type.key === key)?.show(value) ?? String(value);
 }
 
 function Quotas() {
@@ -215,7 +220,7 @@ function Quotas() {
         },
       ]}
       keyOf={({ entity }) => entityText(entity)}
-      bodyOf={({ entity }) => ({ entity })}
+      onRemove={({ entity, quotas }) => call(['quotas'], { method: 'DELETE', body: { entity, quotas } })}
       add="Set a quota"
       empty="No quotas are configured."
       dialog={(props) => <QuotaDialog {...props} />}

@@ -8,8 +8,9 @@ import { DataScope } from '../parts/data-scope.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
 import { Metric } from '../parts/metric.tsx';
-import { Badge, Empty, When } from '../parts/texts.tsx';
+import { Badge, Command, Empty, When } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
+import { clusterCommand } from '../state/command.ts';
 import { linkTo } from '../state/route.ts';
 import { can } from '../state/session.ts';
 import { useBrokers } from './brokers.tsx';
@@ -35,9 +36,10 @@ export function Broker({ id }: { id: string }) {
             )}
           </p>
         )}
-        {broker !== undefined && can('alterCluster') && <Drain broker={broker} />}
+        {broker !== undefined && can('alterConfigs') && <Drain broker={broker} />}
       </header>
       {broker !== undefined && <Fault row={broker} />}
+      {broker !== undefined && <DrainStatus broker={broker} />}
       {broker === undefined && brokers !== null && <Empty>The cluster has no broker {visibleLine(id)}.</Empty>}
       {broker !== undefined && <Load broker={broker} />}
       {broker !== undefined && <HistoryCharts subject="brokers" name={id} />}
@@ -79,29 +81,49 @@ function Load({ broker }: { broker: BrokerRow }) {
   );
 }
 
-function Drain({ broker }: { broker: BrokerRow }) {
-  const [isConfirming, setIsConfirming] = useState(false);
-  const { id, state, leaders } = broker;
-  const isDraining = state === 'draining';
-  if (state !== 'online' && !isDraining) return null;
-  const action = isDraining ? 'restore' : 'drain';
+function DrainStatus({ broker: { id, state, drain, replicas } }: { broker: BrokerRow }) {
+  if (drain === undefined) return null;
+  if (drain === 'moving')
+    return (
+      <p class="note" role="status">
+        Moving its {plural(replicas, 'replica')} to other brokers.
+      </p>
+    );
+  if (drain === 'paused') {
+    return (
+      <p class="note warn" role="status">
+        No replica moves until <a href={linkTo(['moves'])}>balancing is resumed</a>.
+      </p>
+    );
+  }
+  return (
+    <div class="note good" role="status">
+      <p>This broker has no replicas left. To remove it from the cluster, {state === 'draining' && 'stop it and '}run:</p>
+      <Command text={clusterCommand(`broker remove ${id}`)} />
+    </div>
+  );
+}
+
+function Drain({ broker: { id, drain, leaders } }: { broker: BrokerRow }) {
+  // The dialog keeps the action that was clicked, even if another user drains or restores the broker meanwhile.
+  const [chosen, setChosen] = useState<'Drain' | 'Restore' | null>(null);
+  const offered = drain === undefined ? 'Drain' : 'Restore';
   return (
     <div class="buttons">
-      <button type="button" onClick={() => setIsConfirming(true)}>
-        {isDraining ? 'Restore' : 'Drain'}
+      <button type="button" onClick={() => setChosen(offered)}>
+        {offered}
       </button>
-      {isConfirming && (
+      {chosen !== null && (
         <Dialog
-          title={isDraining ? `Restore broker ${id}` : `Drain broker ${id}`}
-          action={isDraining ? 'Restore' : 'Drain'}
-          onClose={() => setIsConfirming(false)}
-          onConfirm={() => call(['brokers', String(id), action], { method: 'POST', body: {} })}
+          title={`${chosen} broker ${id}`}
+          action={chosen}
+          onClose={() => setChosen(null)}
+          onConfirm={() => call(['brokers', String(id), chosen.toLowerCase()], { method: 'POST', body: {} })}
         >
           <p>
-            {isDraining
+            {chosen === 'Restore'
               ? 'Replicas and leaders will be assigned to this broker again.'
-              : `Its ${plural(leaders, 'leader')} and all its replicas will be moved to other brokers, so that it can be ` +
-                'stopped.'}
+              : `Its ${plural(leaders, 'leader')} and all its replicas will be moved to other brokers, so that it can be removed.`}
           </p>
         </Dialog>
       )}

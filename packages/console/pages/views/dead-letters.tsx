@@ -1,12 +1,13 @@
 // The dead letters of a topic that have not been redriven, and the dialog that sends all or the selected ones back.
 import { Fragment } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { DeadLetterList, RedriveRequest, RedriveResult } from '../../src/contract.ts';
 import { count, exactTime, plural, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Table, type Column } from '../parts/table.tsx';
 import { Clipped, Name, Problem } from '../parts/texts.tsx';
-import { call, messageOf } from '../state/api.ts';
+import { call } from '../state/api.ts';
+import { useAutomaticPreview } from '../state/preview.ts';
 import { useApi } from '../state/query.ts';
 import { linkTo } from '../state/route.ts';
 
@@ -136,17 +137,10 @@ interface DialogProps {
 
 /** Shows a dry run. Confirming sends exactly the previewed dead letters, and only to the previewed topics. */
 function RedriveDialog({ topic, request, onDone, onClose }: DialogProps) {
-  const [plan, setPlan] = useState<RedriveResult | null>(null);
-  const [error, setError] = useState<string | null>(null);
   const path = ['topics', topic, 'redrive'];
-  useEffect(() => {
-    const aborter = new AbortController();
-    call<RedriveResult>(path, { method: 'POST', body: request, query: { dryRun: true }, signal: aborter.signal }).then(
-      setPlan,
-      (failure: unknown) => setError(messageOf(failure)),
-    );
-    return () => aborter.abort();
-  }, []);
+  const { result: plan, error } = useAutomaticPreview(request, (body) =>
+    call<RedriveResult>(path, { method: 'POST', body, query: { dryRun: true } }),
+  );
   const body: RedriveRequest = { ranges: plan?.ranges ?? [], topics: plan?.targets.map((target) => target.topic) ?? [] };
   return (
     <Dialog

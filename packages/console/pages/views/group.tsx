@@ -2,13 +2,15 @@
 import { useState } from 'preact/hooks';
 import type { GroupDetail, OffsetResetResult, ShareDetail } from '../../src/contract.ts';
 import { count, partitionRanges, plural, visibleLine } from '../format.ts';
+import { BlockingTransactions } from '../parts/blocking-transactions.tsx';
+import { DataScope } from '../parts/data-scope.tsx';
 import { ActionButton } from '../parts/form.tsx';
 import { OffsetResetDialog, UndoOffer } from '../parts/offset-reset.tsx';
 import { DeleteDialog } from '../parts/dialog.tsx';
 import { Figure } from '../parts/figure.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
 import { LagSummary, TimeLag } from '../parts/lag.tsx';
-import { LiveOwners } from '../parts/live-reset.tsx';
+import { LiveOwners, ProtectedOffsets } from '../parts/live-reset.tsx';
 import { Skeleton, Table, type Column } from '../parts/table.tsx';
 import { Badge, Bar, Name } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
@@ -119,6 +121,12 @@ function Contents({ group }: { group: GroupDetail }) {
   const maxLag = Math.max(1, ...offsets.map(({ lag }) => lag ?? 0));
   return (
     <>
+      <ProtectedOffsets group={group} />
+      {!group.isShare && (group.lag ?? 0) > 0 && (
+        <DataScope title="Open transactions are unknown">
+          <BlockingTransactions groupId={group.id} />
+        </DataScope>
+      )}
       <LagSummary group={group} />
       {group.streams !== null && <Topology group={group} streams={group.streams} />}
       <HistoryCharts subject="groups" name={group.id} />

@@ -1,7 +1,7 @@
 // A queue's jobs: the lists by state and key, the lookup by id, and the actions for one job.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { JobList, JobRow } from '../../src/contract.ts';
+import type { JobList, JobRow, QueueDetail } from '../../src/contract.ts';
 import { bytes, duration, exactTime, visible, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field, Tabs } from '../parts/fields.tsx';
@@ -12,6 +12,7 @@ import { call } from '../state/api.ts';
 import { now } from '../state/live.ts';
 import { useApi } from '../state/query.ts';
 import { go, linkTo, route } from '../state/route.ts';
+import { usable, viewer } from '../state/session.ts';
 
 interface Change {
   readonly action: 'retry' | 'remove';
@@ -41,17 +42,23 @@ const maxNameLength = 19;
 const jobsPerPage = 25;
 /** A cursor leads only to older jobs, so this remembers the cursor of the page before each one. */
 const newerCursors = new Map<string, string>();
+viewer.subscribe(() => newerCursors.clear());
 
-export function Jobs({ queue, canAlter }: { queue: string; canAlter: boolean }) {
-  const [id = '', key = '', state = '', cursor = ''] = ['id', 'key', 'state', 'cursor'].map((name) =>
+export function Jobs({ queue: { name: queue, rights, readableStates = listedStates, alterableStates } }: { queue: QueueDetail }) {
+  const [id = '', record = '', key = '', state = '', cursor = ''] = ['id', 'record', 'key', 'state', 'cursor'].map((name) =>
     route.value.query.get(name),
   );
   const path = ['queues', queue, 'jobs'];
   const query = { id, key, state, cursor, order: 'newest', limit: jobsPerPage };
-  const { data, reload } = useApi<JobList>(path, { query, everyMs: refreshMs });
+  const linked = useApi<JobList>(path, { query: { ...query, record }, everyMs: refreshMs });
+  // A job gets a new record whenever it is retried, comes due or dies.
+  const hasMoved = record !== '' && linked.data?.jobs.length === 0;
+  const newest = useApi<JobList>(hasMoved ? path : null, { query, everyMs: refreshMs });
+  const { data, reload } = hasMoved ? newest : linked;
   const [change, setChange] = useState<Change | null>(null);
   const actionsOf = (job: JobRow) =>
-    canAlter &&
+    usable(rights).includes('alter-jobs') &&
+    alterableStates?.includes(job.state) !== false &&
     job.state !== 'running' &&
     job.state !== 'finished' && (
       <span class="actions">
@@ -79,8 +86,22 @@ export function Jobs({ queue, canAlter }: { queue: string; canAlter: boolean }) 
       <Tabs
         label="Job states"
         current={id === '' ? state : 'none'}
-        tabs={[tabOf('', 'All but finished'), ...listedStates.map((one) => tabOf(one, states[one].title))]}
+        tabs={[
+          tabOf('', 'All but finished'),
+          ...listedStates.filter((one) => readableStates.includes(one)).map((one) => tabOf(one, states[one].title)),
+        ]}
       />
+      {hasMoved && found !== undefined && (
+        <p class="note warn" role="status">
+          The job is no longer at the linked record. This is the newest job with its id.
+        </p>
+      )}
+      {data?.unfinished !== undefined && (
+        <p class="note warn" role="status">
+          <a href={jobLink(queue, data.unfinished)}>An older job with this id</a> is still{' '}
+          {states[data.unfinished.state].title.toLowerCase()}.
+        </p>
+      )}
       {found === undefined ? (
         <Table
           label="Jobs"
@@ -113,6 +134,11 @@ export function Jobs({ queue, canAlter }: { queue: string; canAlter: boolean }) 
   );
 }
 
+/** Several jobs may have the same id, so the link also names the job's record. */
+function jobLink(queue: string, { id, record: { topic, partition, offset } }: JobRow): string {
+  return linkTo(['queues', queue], { id, record: `${topic}:${partition}:${offset}` });
+}
+
 function JobSearch({ queue, shown, reload }: { queue: string; shown: { id: string; key: string }; reload: () => void }) {
   const [typed, setTyped] = useState(shown);
   function submit(event: Event): void {
@@ -133,16 +159,16 @@ function JobSearch({ queue, shown, reload }: { queue: string; shown: { id: strin
 function columnsOf(queue: string, isFull: boolean): Column<JobRow>[] {
   const shortened = (text: string) => (!isFull && text.length > maxCellLength ? `${text.slice(0, maxCellLength)}…` : text);
   // Keep both ends of a long id, because ids often share a prefix.
-  const link = (name: 'id' | 'key', text: string | null) =>
+  const link = (name: 'id' | 'key', text: string | null, href = linkTo(['queues', queue], { [name]: text })) =>
     text === null ? null : (
-      <a href={linkTo(['queues', queue], { [name]: text })} class={isFull ? undefined : 'unbroken'} title={visibleLine(text)}>
+      <a href={href} class={isFull ? undefined : 'unbroken'} title={visibleLine(text)}>
         <Name text={isFull || text.length <= maxNameLength ? text : `${text.slice(0, 8)}…${text.slice(-8)}`} />
       </a>
     );
   const time = (at: number | null = null) =>
     at === null || at < 0 ? null : <span class="unbroken">{isFull ? exactTime(at) : <When at={at} />}</span>;
   return [
-    { id: 'id', title: 'Job', cell: ({ id }) => link('id', id) },
+    { id: 'id', title: 'Job', cell: (job) => link('id', job.id, jobLink(queue, job)) },
     {
       id: 'state',
       title: 'State',

@@ -6,7 +6,7 @@ import { Form } from '../parts/form.tsx';
 import { Problem } from '../parts/texts.tsx';
 import { useAction } from '../state/action.ts';
 import { changeQuery, route } from '../state/route.ts';
-import { logIn, session, signOn } from '../state/session.ts';
+import { logIn, logoutProblem, session, signOn } from '../state/session.ts';
 
 // The URL carries only a code, so that a link cannot put its own text on the login page.
 const signOnErrors: ReadonlyMap<string | undefined, string> = new Map<SignOnError, string>([
@@ -32,6 +32,7 @@ export function Login() {
         <h1>
           <img src="favicon.svg" alt="" width="32" height="32" /> Jackdaw
         </h1>
+        {logoutProblem.value !== null && <Problem text={logoutProblem.value} />}
         {hasSingleSignOn && <SingleSignOn />}
         <p class="quiet">{hasSingleSignOn ? 'Or use' : 'Log in with'} your Kafka username and password.</p>
         <Field label="User" value={user} onText={setUser} autoComplete="username" />

@@ -145,10 +145,10 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
 function ExportButtons({ topic, query, messages }: ConsumeOptions) {
   return (
     <span class="buttons">
-      <DownloadLink topic={topic} query={{ ...query }} file={`${topic}.ndjson`}>
+      <DownloadLink topic={topic} query={query} format="ndjson">
         Download
       </DownloadLink>
-      <DownloadLink topic={topic} query={{ ...query, format: 'csv' }} file={`${topic}.csv`}>
+      <DownloadLink topic={topic} query={query} format="csv">
         Download CSV
       </DownloadLink>
       {messages !== null && <ResendButton title="Resend all" topic={topic} query={query} isHidden={messages.length === 0} />}
@@ -191,7 +191,7 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
       )}
       {openTransactions.length > 0 && (
         <p class="note">
-          An open transaction holds back the messages from{' '}
+          An <a href={linkTo(['transactions'])}>open transaction</a> holds back the messages from{' '}
           {openTransactions.map(({ partition, offset }) => `${partition}:${offset}`).join(', ')} on. To see them, clear{' '}
           <i>Committed only</i>.
         </p>

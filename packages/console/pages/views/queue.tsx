@@ -1,7 +1,8 @@
 // The page for one queue: its counts, its settings, its jobs, and the actions that affect all of them.
 import { useEffect, useState } from 'preact/hooks';
+import { formatDuration } from '@jackdaw/base/notation';
 import type { AddedJob, QueueDetail, QueueSettings } from '../../src/contract.ts';
-import { count, duration, plural } from '../format.ts';
+import { count, plural } from '../format.ts';
 import { DataScope } from '../parts/data-scope.tsx';
 import { DeleteDialog, Dialog } from '../parts/dialog.tsx';
 import { Field, TextArea } from '../parts/fields.tsx';
@@ -43,7 +44,9 @@ export function Queue({ name }: { name: string }) {
             <QueueState {...data} />
             {data.ordered === true && <span title="A key's next job waits for the previous one">ordered by key</span>}
             {(data.workers ?? 0) > 0 && <a href={linkTo(['groups', name])}>workers and charts</a>}
-            {(data.dead ?? 0) > 0 && <a href={linkTo(['topics', `dlq.${name}`, 'dead-letters'])}>redrive</a>}
+            {(data.dead ?? 0) > 0 && data.readableStates?.includes('dead') !== false && (
+              <a href={linkTo(['topics', `dlq.${name}`, 'dead-letters'])}>redrive</a>
+            )}
           </p>
         )}
         <div class="buttons">
@@ -58,7 +61,7 @@ export function Queue({ name }: { name: string }) {
               onRun={() => call(path, { method: 'PUT', body: { isPaused: data?.paused !== true } })}
             />
           )}
-          {rights.includes('alter-jobs') && (
+          {rights.includes('alter-jobs') && data?.alterableStates?.includes('delayed') !== false && (
             <button type="button" class="danger-quiet" onClick={() => setOpen('purge')}>
               Purge
             </button>
@@ -79,12 +82,12 @@ export function Queue({ name }: { name: string }) {
             <Settings name={name} />
           </DataScope>
           <DataScope>
-            <Jobs key={JSON.stringify([...route.value.query])} queue={name} canAlter={rights.includes('alter-jobs')} />
+            <Jobs key={JSON.stringify([...route.value.query])} queue={data} />
           </DataScope>
         </>
       )}
       {data !== null && open === 'add' && <AddDialog name={name} onClose={close} />}
-      {data !== null && open === 'purge' && <PurgeDialog name={name} onClose={close} />}
+      {data !== null && open === 'purge' && <PurgeDialog name={name} states={data.alterableStates} onClose={close} />}
       {data !== null && open === 'delete' && (
         <DeleteDialog
           noun="queue"
@@ -121,6 +124,11 @@ function Counts({ queue }: { queue: QueueDetail }) {
           <Command text={clusterCommand(`queue create ${queue.name}`)} />
         </div>
       )}
+      {queue.accessWarning !== undefined && (
+        <p class="note warn">
+          <Prose text={queue.accessWarning} />
+        </p>
+      )}
       {isUnattended && <p class="note warn">This queue has no workers. Its jobs wait until you start one.</p>}
       {queue.unknown.map(({ counts, reason }) => (
         <p key={counts[0]} class="note warn">
@@ -142,16 +150,16 @@ function Settings({ name }: { name: string }) {
       ? { 'Group settings': hidden }
       : {
           Attempts: count(delivery.attempts),
-          Backoff: backoff ? [...new Set([backoff.firstMs, backoff.maxMs])].map(duration).join(' to ') : 'none',
-          'Rate limit': rateLimit ? `${count(rateLimit.max)} per ${duration(rateLimit.perMs)}` : 'none',
-          Lock: duration(delivery.lockMs),
+          Backoff: backoff ? [...new Set([backoff.firstMs, backoff.maxMs])].map(formatDuration).join(' to ') : 'none',
+          'Rate limit': rateLimit ? `${count(rateLimit.max)} per ${formatDuration(rateLimit.perMs)}` : 'none',
+          Lock: formatDuration(delivery.lockMs),
         }),
     ...(storage === null
       ? { 'Topic settings': hidden }
       : {
-          'Id window': storage.idWindowMs > 0 ? duration(storage.idWindowMs) : 'none',
+          'Id window': storage.idWindowMs > 0 ? formatDuration(storage.idWindowMs) : 'none',
           ...(storage.isUniqueUntilFinished && { 'Unique ids': 'until finished' }),
-          Retention: storage.retentionMs < 0 ? 'for ever' : duration(storage.retentionMs),
+          Retention: storage.retentionMs < 0 ? 'for ever' : formatDuration(storage.retentionMs),
         }),
   };
   return (
@@ -203,7 +211,7 @@ function AddDialog({ name, onClose }: DialogProps) {
   );
 }
 
-function PurgeDialog({ name, onClose }: DialogProps) {
+function PurgeDialog({ name, states, onClose }: DialogProps & { states: QueueDetail['alterableStates'] }) {
   const [typed, setTyped] = useState('');
   const [scope, setScope] = useState({ repeating: false, dead: false });
   async function purge(): Promise<void> {
@@ -215,12 +223,14 @@ function PurgeDialog({ name, onClose }: DialogProps) {
     <Dialog title="Purge queue" action="Purge" isDangerous isReady={typed === name} onConfirm={purge} onClose={onClose}>
       <p>All jobs that are waiting, in their backoff or delayed will be removed. Running jobs continue.</p>
       <div>
-        {(['repeating', 'dead'] as const).map((state) => (
-          <label key={state} class="check">
-            <input type="checkbox" checked={scope[state]} onChange={() => setScope({ ...scope, [state]: !scope[state] })} />
-            Also remove the {state} jobs
-          </label>
-        ))}
+        {(['repeating', 'dead'] as const)
+          .filter((state) => states?.includes(state) !== false)
+          .map((state) => (
+            <label key={state} class="check">
+              <input type="checkbox" checked={scope[state]} onChange={() => setScope({ ...scope, [state]: !scope[state] })} />
+              Also remove the {state} jobs
+            </label>
+          ))}
       </div>
       <Field label={`Type ${name} to purge it`} value={typed} onText={setTyped} />
     </Dialog>

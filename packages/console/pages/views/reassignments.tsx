@@ -1,15 +1,18 @@
 // The Reassignments page: running partition reassignments, the balancer's controls and leader elections.
 import { useState } from 'preact/hooks';
-import type { ElectionResult, Moves as MovesData, TopicDetail } from '../../src/contract.ts';
+import type { CancelledMoves, CancelRequest, ElectionResult, Moves as MovesData, StartedMoves } from '../../src/contract.ts';
 import { bytes, plural, visibleLine } from '../format.ts';
+import { readIds } from '../input.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { ElectionSummary, ElectLeaders } from '../parts/election-dialog.tsx';
 import { Field } from '../parts/fields.tsx';
 import { ActionButton } from '../parts/form.tsx';
 import { Table, type Column } from '../parts/table.tsx';
-import { Badge, Bar } from '../parts/texts.tsx';
+import { Badge, Bar, Problem } from '../parts/texts.tsx';
+import { announce } from '../state/action.ts';
 import { call } from '../state/api.ts';
 import { useDraft } from '../state/draft.ts';
+import { useAutomaticPreview } from '../state/preview.ts';
 import { useApi } from '../state/query.ts';
 import { linkTo } from '../state/route.ts';
 import { can } from '../state/session.ts';
@@ -31,18 +34,22 @@ export function Moves() {
             <Badge tone={data.isPaused ? 'warn' : 'good'}>{data.isPaused ? 'balancing is paused' : 'balancing is on'}</Badge>
           </p>
         )}
-        {mayAlter && data !== null && (
+        {data !== null && (
           <div class="buttons">
-            <ActionButton
-              title={data.isPaused ? 'Resume balancing' : 'Pause balancing'}
-              onRun={() => call(['balance'], { method: 'PUT', body: { isPaused: !data.isPaused } })}
-            />
-            <button type="button" onClick={() => setIsMoving(true)}>
-              Reassign partitions
-            </button>
-            <ElectLeaders onResult={setElection} />
-            {data.moves.length > 0 && (
-              <ActionButton title="Cancel all" class="danger-quiet" onRun={() => call(['moves'], { method: 'DELETE' })} />
+            {can('alterConfigs') && (
+              <ActionButton
+                title={data.isPaused ? 'Resume balancing' : 'Pause balancing'}
+                onRun={() => call(['balance'], { method: 'PUT', body: { isPaused: !data.isPaused } })}
+              />
+            )}
+            {mayAlter && (
+              <button type="button" onClick={() => setIsMoving(true)}>
+                Reassign partitions
+              </button>
+            )}
+            {mayAlter && <ElectLeaders onResult={setElection} />}
+            {mayAlter && data.moves.length > 0 && (
+              <ActionButton title="Cancel all" class="danger-quiet" onRun={() => cancel(data.moves)} />
             )}
           </div>
         )}
@@ -88,33 +95,48 @@ const columns: readonly Column<Move>[] = [
 const cancelColumn: Column<Move> = {
   id: 'cancel',
   title: '',
-  cell: ({ topic, partition }) => (
-    <ActionButton title="Cancel" class="small" onRun={() => call(['moves'], { method: 'DELETE', query: { topic, partition } })} />
-  ),
+  cell: (move) => <ActionButton title="Cancel" class="small" onRun={() => cancel([move])} />,
 };
+
+/** Cancels only the reassignments that the user has seen. */
+async function cancel(moves: readonly Move[]): Promise<void> {
+  const body: CancelRequest = { moves: moves.map(({ topic, partition, to }) => ({ topic, partition, to })) };
+  const { cancelled } = await call<CancelledMoves>(['moves'], { method: 'DELETE', body });
+  const ended = moves.length - cancelled.length;
+  const text = `Cancelled ${plural(cancelled.length, 'reassignment')}.`;
+  if (ended === 0) announce(text);
+  else announce(`${text} ${plural(ended, 'reassignment')} had already ended or changed.`, 'warn');
+}
+
+const previewColumns: readonly Column<StartedMoves['moves'][number]>[] = [
+  { id: 'partition', title: 'Partition', cell: ({ partition }) => partition },
+  { id: 'from', title: 'Current brokers', cell: ({ from }) => from.join(', ') },
+  { id: 'to', title: 'New brokers', cell: ({ to }) => to.join(', ') },
+];
 
 function ReassignDialog({ onClose }: { onClose: () => void }) {
   const [topic, setTopic] = useDraft('reassign.topic', '');
   const [partitions, setPartitions] = useDraft('reassign.partitions', '');
   const [to, setTo] = useDraft('reassign.to', '');
-  const brokers = numbersOf(to);
-  const chosen = numbersOf(partitions);
-  const { data } = useApi<Pick<TopicDetail, 'replicationFactor'>>(topic === '' ? null : ['topics', topic], {
-    // The user may not have finished typing the name.
-    recover: ({ isRejection }) => (isRejection ? { replicationFactor: 0 } : null),
-  });
-  const before = data?.replicationFactor ?? 0;
-  const isLess = brokers !== null && brokers.length > 0 && brokers.length < before;
+  const send = (ids: readonly number[], dryRun: boolean) => {
+    const body = { topic: topic.trim(), to: readIds('Target brokers', to), ...(ids.length > 0 && { partitions: ids }) };
+    return call<StartedMoves>(['moves'], { method: 'POST', body, query: { dryRun } });
+  };
+  const input = topic === '' || to === '' ? null : [topic, partitions, to];
+  const preview = useAutomaticPreview(input, () => send(readIds('Partitions', partitions), true));
+  const moves = preview.result?.moves ?? [];
   return (
     <Dialog
       title="Reassign partitions"
       action="Reassign"
-      isReady={topic !== '' && brokers !== null && brokers.length > 0 && chosen !== null}
+      isReady={moves.length > 0}
       onClose={onClose}
-      onConfirm={async () => {
-        const some = chosen === null || chosen.length === 0 ? {} : { partitions: chosen };
-        await call(['moves'], { method: 'POST', body: { topic, to: brokers, ...some } });
-      }}
+      onConfirm={() =>
+        send(
+          moves.map(({ partition }) => partition),
+          false,
+        )
+      }
     >
       <Field label="Topic" value={topic} onText={setTopic} />
       <Field
@@ -129,22 +151,29 @@ function ReassignDialog({ onClose }: { onClose: () => void }) {
         value={to}
         onText={setTo}
         placeholder="1, 2, 3"
-        hint="The first broker is the preferred leader."
+        hint="The list is rotated from partition to partition, to spread the leaders."
       />
-      {brokers !== null && brokers.length > 0 && (
-        <p class={isLess ? 'text-warn' : 'quiet'} role="status">
-          Each partition will have {plural(brokers.length, 'replica')}
-          {isLess
-            ? ` instead of ${before}, which reduces fault tolerance. List ${before} brokers to keep the replication factor.`
-            : '.'}
-        </p>
-      )}
+      {preview.error !== null && <Problem text={preview.error} />}
+      {moves.length > 0 && <MovesPreview moves={moves} />}
     </Dialog>
   );
 }
 
-/** Parses a list of integers. Returns null if the text contains anything else. */
-function numbersOf(text: string): readonly number[] | null {
-  const tokens = text.split(/[\s,]+/).filter((token) => token !== '');
-  return tokens.every((token) => /^\d+$/.test(token)) ? tokens.map(Number) : null;
+function MovesPreview({ moves }: StartedMoves) {
+  const before = moves.reduce((most, { from }) => Math.max(most, from.length), 0);
+  const after = moves[0]?.to.length ?? 0;
+  return (
+    <>
+      <p class={after < before ? 'text-warn' : 'quiet'} role="status">
+        Each partition will have {plural(after, 'replica')}
+        {after < before
+          ? ` instead of ${before}, which reduces fault tolerance. List ${before} brokers to keep the replication factor.`
+          : '.'}{' '}
+        A partition's first broker is its preferred leader.
+      </p>
+      <div class="preview">
+        <Table label="Planned reassignments" columns={previewColumns} rows={moves} keyOf={({ partition }) => partition} />
+      </div>
+    </>
+  );
 }

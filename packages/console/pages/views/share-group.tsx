@@ -85,13 +85,13 @@ function lockColumns(clients: ReadonlyMap<string, string>): readonly Column<Lock
 
 export function DeadLetters({ deadLetters }: Pick<ShareDetail, 'deadLetters'>) {
   if (deadLetters === null) return null;
-  const { topic, records, offline } = deadLetters;
+  const { topic, records, pending, offline } = deadLetters;
   return (
     <span title="Records that were rejected or reached the delivery limit. Other groups may use the same topic.">
       dead-letter topic:{' '}
       <a href={linkTo(['topics', topic], { from: 'end' })}>
         {offline > 0 && 'at least '}
-        {plural(records, 'record')} in <Name text={topic} />
+        {plural(pending ?? records, 'record')} {pending === undefined ? 'in' : 'not redriven in'} <Name text={topic} />
       </a>{' '}
       (<a href={linkTo(['topics', topic, 'dead-letters'])}>redrive</a>)
     </span>

@@ -2,14 +2,14 @@
 // registering it.
 import { useState } from 'preact/hooks';
 import { indentedJson } from '@jackdaw/base/json-text';
-import type { NewSchema, SchemaCheck, SubjectDetail } from '../../src/contract.ts';
+import type { NewSchema, RegisteredVersion, SchemaCheck, SubjectDetail } from '../../src/contract.ts';
 import { plural, visible } from '../format.ts';
 import { Select, TextArea } from '../parts/fields.tsx';
 import { Form } from '../parts/form.tsx';
 import { Skeleton } from '../parts/table.tsx';
 import { Badge, Copy, Name, Problem } from '../parts/texts.tsx';
 import { foldUnchanged, lineDiff } from '../schemas/line-diff.ts';
-import { useAction } from '../state/action.ts';
+import { announce, useAction } from '../state/action.ts';
 import { call } from '../state/api.ts';
 import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
@@ -46,17 +46,7 @@ export function Subject({ name }: { name: string }) {
         )}
       </header>
       {data === null && <Skeleton />}
-      {isEditing && latest !== undefined && (
-        <NewVersion
-          name={name}
-          latest={latest}
-          onClose={() => setIsEditing(false)}
-          onDone={() => {
-            setIsEditing(false);
-            changeQuery({ version: null, to: null });
-          }}
-        />
-      )}
+      {isEditing && latest !== undefined && <NewVersion name={name} latest={latest} onClose={() => setIsEditing(false)} />}
       {data !== null && !isEditing && <Versions versions={data.versions} />}
     </>
   );
@@ -143,10 +133,9 @@ interface NewVersionProps {
   readonly name: string;
   readonly latest: Version;
   readonly onClose: () => void;
-  readonly onDone: () => void;
 }
 
-function NewVersion({ name, latest, onClose, onDone }: NewVersionProps) {
+function NewVersion({ name, latest, onClose }: NewVersionProps) {
   const [text, setText] = useDraft('schema.text', indentedJson(latest.text));
   const [checked, setChecked] = useState<{ readonly text: string; readonly result: SchemaCheck } | null>(null);
   const action = useAction({ title: 'Register', unknownOutcome: 'The schema may have been registered.' });
@@ -158,8 +147,12 @@ function NewVersion({ name, latest, onClose, onDone }: NewVersionProps) {
       setChecked({ text, result: check });
       return;
     }
-    await call(['subjects', name, 'versions'], { method: 'POST', body });
-    onDone();
+    const { id, version, isNew } = await call<RegisteredVersion>(['subjects', name, 'versions'], { method: 'POST', body });
+    const position = version === null ? `schema ${id}` : `version ${version}`;
+    if (isNew) announce(`Registered ${position}.`);
+    else announce(`Nothing was registered, because this schema equals ${position}.`, 'warn');
+    changeQuery({ version: isNew ? null : version, to: null });
+    onClose();
   }
   return (
     <Form class="panel" action={action} onSubmit={submit}>

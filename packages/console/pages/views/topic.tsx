@@ -2,6 +2,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import type { PartitionProgress, TopicDetail, TopicLag } from '../../src/contract.ts';
 import { bytes, plural, visibleLine } from '../format.ts';
+import { readInteger } from '../input.ts';
 import { ConfigTable } from '../parts/config-table.tsx';
 import { DataScope } from '../parts/data-scope.tsx';
 import { DeleteDialog, Dialog } from '../parts/dialog.tsx';
@@ -238,10 +239,13 @@ function AddPartitions({ topic, onClose }: { topic: TopicDetail; onClose: () => 
     <Dialog
       title={`Add partitions to ${visibleLine(topic.name)}`}
       action="Add"
-      isReady={Number(total) > topic.partitions}
+      isReady={total !== ''}
       onClose={onClose}
       onConfirm={async () => {
-        await call(['topics', topic.name, 'partitions'], { method: 'POST', body: { count: Number(total) } });
+        await call(['topics', topic.name, 'partitions'], {
+          method: 'POST',
+          body: { count: readInteger('Total partitions', total) },
+        });
       }}
     >
       <Field

@@ -1,11 +1,13 @@
 // The list of topics. The server searches, sorts and pages it, so it stays fast with 10,000 topics.
-import type { NewTopic, Page, TopicRow } from '../../src/contract.ts';
+import { useState } from 'preact/hooks';
+import type { CreatedTopic, NewTopic, Page, TopicRow } from '../../src/contract.ts';
 import { bytes, count, plural, short, visibleLine } from '../format.ts';
-import { Dialog } from '../parts/dialog.tsx';
+import { readConfigs, readInteger } from '../input.ts';
+import { Dialog, stayOpen } from '../parts/dialog.tsx';
 import { Field, Select, TextArea } from '../parts/fields.tsx';
 import { Figure } from '../parts/figure.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
-import { Badge, Command, Name, type Tone } from '../parts/texts.tsx';
+import { Badge, Command, Name, Prose, type Tone } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
 import { useDraft } from '../state/draft.ts';
@@ -187,18 +189,33 @@ function CreateTopic({ onClose }: { onClose: () => void }) {
   const [partitions, setPartitions] = useDraft('topic.partitions', '');
   const [replicas, setReplicas] = useDraft('topic.replicas', '');
   const [configs, setConfigs] = useDraft('topic.configs', '');
-  async function create(): Promise<void> {
+  const input = JSON.stringify([name, partitions, replicas, configs]);
+  const [checked, setChecked] = useState<{ input: string; warnings: readonly string[] } | null>(null);
+  const warnings = checked?.input === input ? checked.warnings : [];
+  /** Creates the topic at once, unless its dry run has warnings that the user has not seen. */
+  async function create(): Promise<typeof stayOpen | void> {
     const body: NewTopic = {
       name,
-      ...(partitions === '' ? {} : { partitions: Number(partitions) }),
-      ...(replicas === '' ? {} : { replicationFactor: Number(replicas) }),
-      ...(configs.trim() === '' ? {} : { configs: pairsOf(configs) }),
+      ...(partitions === '' ? {} : { partitions: readInteger('Partitions', partitions) }),
+      ...(replicas === '' ? {} : { replicationFactor: readInteger('Replicas', replicas) }),
+      ...(configs.trim() === '' ? {} : { configs: readConfigs(configs) }),
     };
+    if (body.configs !== undefined && warnings.length === 0) {
+      const preview = await call<CreatedTopic>(['topics'], { method: 'POST', body, query: { dryRun: true } });
+      setChecked({ input, warnings: preview.warnings ?? [] });
+      if ((preview.warnings?.length ?? 0) > 0) return stayOpen;
+    }
     await call(['topics'], { method: 'POST', body });
     go(linkTo(['topics', name]));
   }
   return (
-    <Dialog title="Create topic" action="Create" isReady={name !== ''} onConfirm={create} onClose={onClose}>
+    <Dialog
+      title="Create topic"
+      action={warnings.length === 0 ? 'Create' : 'Create anyway'}
+      isReady={name !== ''}
+      onConfirm={create}
+      onClose={onClose}
+    >
       <Field label="Name" value={name} onText={setName} />
       <div class="pair">
         <Field label="Partitions" value={partitions} onText={setPartitions} placeholder="default" inputMode="numeric" />
@@ -212,17 +229,11 @@ function CreateTopic({ onClose }: { onClose: () => void }) {
         onText={setConfigs}
         hint="One key=value per line. Omitted configs use the cluster defaults."
       />
+      {warnings.map((warning) => (
+        <p key={warning} class="note warn">
+          Warning: <Prose text={warning} />.
+        </p>
+      ))}
     </Dialog>
-  );
-}
-
-/** Parses one `key=value` pair per line. A line without `=` gets an empty value, which the broker validates. */
-export function pairsOf(text: string): Record<string, string> {
-  const pairs = text.split('\n').filter((line) => line.trim() !== '');
-  return Object.fromEntries(
-    pairs.map((line) => {
-      const [key = '', value = ''] = line.split(/=(.*)/s);
-      return [key.trim(), value.trim()];
-    }),
   );
 }

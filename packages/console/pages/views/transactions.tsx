@@ -1,35 +1,45 @@
 // The Transactions page. Open transactions block read_committed consumers, so the default sort (descending by state) lists them
 // first.
 import { useState } from 'preact/hooks';
-import type { Page, TransactionRow } from '../../src/contract.ts';
+import type { AbortRequest, TransactionRow, Transactions as TransactionList } from '../../src/contract.ts';
 import { count, duration, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
+import { brokersText } from '../parts/telemetry.tsx';
 import { Badge, Name, When } from '../parts/texts.tsx';
+import { announce } from '../state/action.ts';
 import { call } from '../state/api.ts';
 import { useApi } from '../state/query.ts';
-import { can } from '../state/session.ts';
+import { session } from '../state/session.ts';
 
 const refreshMs = 3000;
 const openStates: ReadonlySet<string> = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort']);
 
 export function Transactions() {
   const { query, sort, offset, search } = useListQuery('state', true);
-  const { data } = useApi<Page<TransactionRow>>(['transactions'], { query, everyMs: refreshMs, keepsPrevious: true });
+  const { data } = useApi<TransactionList>(['transactions'], { query, everyMs: refreshMs, keepsPrevious: true });
   const [aborted, setAborted] = useState<TransactionRow | null>(null);
+  const unreachable = data?.unreachableBrokers ?? [];
+  const mayAbort = session.value?.isReadOnly === false && data?.items.some(({ canAbort }) => canAbort) === true;
+  const empty = search === '' ? 'There are no transactions yet.' : `No transactional id matches “${search}”.`;
   return (
     <>
       <header class="head">
         <h1>Transactions</h1>
         <Search label="Search transactional ids" />
       </header>
+      {unreachable.length > 0 && (
+        <p class="note warn" role="status">
+          No response from {brokersText(unreachable)}. The transactions there are not shown.
+        </p>
+      )}
       <Table
         label="Transactions"
-        columns={columnsFor(can('alterCluster') ? setAborted : null)}
+        columns={columnsFor(mayAbort ? setAborted : null)}
         sort={sort}
         rows={data?.items ?? null}
         keyOf={({ id }) => id}
-        empty={search === '' ? 'There are no transactions yet.' : `No transactional id matches “${search}”.`}
+        empty={unreachable.length === 0 ? empty : 'The other brokers have no such transactions.'}
       />
       {data !== null && data.total > 0 && <Paging total={data.total} offset={offset} noun="transactional ids" />}
       {aborted !== null && (
@@ -38,9 +48,7 @@ export function Transactions() {
           action="Abort"
           isDangerous
           onClose={() => setAborted(null)}
-          onConfirm={async () => {
-            await call(['transactions', aborted.id, 'abort'], { method: 'POST', body: {} });
-          }}
+          onConfirm={() => abort(aborted)}
         >
           <p>
             The records that <Name text={aborted.id} /> has written in this transaction will not be visible to read_committed
@@ -50,6 +58,13 @@ export function Transactions() {
       )}
     </>
   );
+}
+
+/** The start time identifies the transaction, so the broker rejects the request if the producer has moved on. */
+async function abort({ id, startedAt }: TransactionRow): Promise<void> {
+  const body: AbortRequest = { startedAt: startedAt ?? 0 };
+  await call(['transactions', id, 'abort'], { method: 'POST', body });
+  announce(`The transaction of ${id} was aborted.`);
 }
 
 function columnsFor(onAbort: ((row: TransactionRow) => void) | null): readonly Column<TransactionRow>[] {
@@ -83,7 +98,9 @@ function columnsFor(onAbort: ((row: TransactionRow) => void) | null): readonly C
             id: 'abort',
             title: '',
             cell: (row: TransactionRow) =>
-              row.state === 'Ongoing' && (
+              row.state === 'Ongoing' &&
+              row.canAbort === true &&
+              row.startedAt !== null && (
                 <button type="button" class="small danger-quiet" onClick={() => onAbort(row)}>
                   Abort
                 </button>
