@@ -1,7 +1,7 @@
 /** Tests the schema registry in the console API: records decoded as JSON, subjects and versions, and compatibility checks. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { MessagePage, Page, SchemaCheck, Session, SubjectDetail, SubjectRow } from '@jackdaw/console';
+import type { Message, MessagePage, Page, SchemaCheck, Session, SubjectDetail, SubjectRow } from '@jackdaw/console';
 import { dataCodecOf } from '@jackdaw/schemas';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from './api-client.ts';
@@ -20,14 +20,24 @@ after(() => cluster.stop());
 
 test('a new version is checked, and registered when it is compatible', async () => {
   assert.equal((await api.get<Session>('/session')).hasSchemas, true);
-  assert.deepEqual(await api.send('POST', '/subjects/orders-value/versions', { text: order(id) }), { id: 1 });
+  assert.deepEqual(await api.send('POST', '/subjects/orders-value/versions', { text: order(id) }), {
+    id: 1,
+    version: 1,
+    isNew: true,
+  });
   const check = (text: string) => api.send<SchemaCheck>('POST', '/subjects/orders-value/check', { text });
   const incompatible = await check(order(id, { name: 'note', type: 'string' }));
   assert.equal(incompatible.isCompatible, false);
   assert.match(incompatible.problems.join(), /note/);
+  assert.doesNotMatch(incompatible.problems.join(), /oldSchema|validateFields/);
+  const body = { text: order(id, { name: 'note', type: 'string' }) };
+  const { text: rejection } = await api.request('/api/v1/subjects/orders-value/versions', { method: 'POST', body });
+  assert.match(rejection, /SCHEMA_REGISTRY_409.*note.*compared with version 1\."/);
   const next = order(id, { name: 'note', type: 'string', default: '' });
   assert.deepEqual(await check(next), { isCompatible: true, problems: [] });
   await api.send('POST', '/subjects/orders-value/versions', { text: next });
+  const again = await api.send('POST', '/subjects/orders-value/versions', { text: order(id) });
+  assert.deepEqual(again, { id: 1, version: 1, isNew: false });
   assert.deepEqual(await api.get<Page<SubjectRow>>('/subjects?search=ORDERS'), {
     total: 1,
     items: [{ name: 'orders-value', version: 2, id: 2, type: 'AVRO' }],
@@ -69,4 +79,15 @@ test('a record is shown and matched as plain JSON, with a schema of its own topi
   const match = encodeURIComponent('json.day > time("2027-01-01")');
   const found = await api.get<MessagePage>(`/topics/dead/messages?from=start&match=${match}`);
   assert.deepEqual([found.messages.map(({ offset }) => offset), found.unevaluated?.count], [[0], 1]);
+});
+
+test('a record that a page truncates can be read in full, and decoded', async () => {
+  const text = order({ name: 'note', type: 'string' });
+  assert.deepEqual(await api.send('POST', '/subjects/large-value/check', { text }), { isCompatible: true, problems: [] });
+  await api.send('POST', '/subjects/large-value/versions', { text });
+  await cluster.createTopic('large', { partitions: 1 });
+  const json = JSON.stringify({ note: 'x'.repeat(200_000) });
+  await api.send('POST', '/topics/large/messages', { value: { text: json } });
+  assert.equal((await api.get<MessagePage>('/topics/large/messages')).messages[0]?.value?.isCut, true);
+  assert.equal((await api.get<Message>('/topics/large/record?partition=0&offset=0')).value?.data?.json, json);
 });

@@ -38,7 +38,10 @@ export function recordSearch(text: string): RecordSearch | null {
     const lower = haystack.toLowerCase();
     return spellings.some((spelling) => lower.includes(spelling));
   };
-  const isIn = (bytes: Uint8Array | null): boolean => bytes !== null && isInText(textOf(bytes));
+  const isIn = (bytes: Uint8Array | null): boolean => {
+    const haystack = bytes === null ? '' : textOf(bytes);
+    return isInText(haystack) || (haystack.includes('\\') && isInText(withoutJsonEscapes(haystack)));
+  };
   const unusual = unusualCapitals.filter(({ small }) => needle.includes(small)).map(({ capital }) => Buffer.from(capital));
   return {
     matches: ({ key, value, headers }) =>
@@ -46,10 +49,27 @@ export function recordSearch(text: string): RecordSearch | null {
     candidatesIn: (bytes) => {
       // A byte scan can ignore case only for ASCII.
       if (!isAscii(needle) || unusual.some((capital) => bytes.includes(capital))) return null;
-      return candidatesIgnoringCase(bytes, needle);
+      return mayHaveEscaped(bytes, needle) ? null : candidatesIgnoringCase(bytes, needle);
     },
   };
 }
+
+/** Many JSON libraries write `ü` as `\u00fc`, and some escape `<` or `/`. Users search for the text that a JSON viewer shows. */
+function withoutJsonEscapes(text: string): string {
+  return text.replaceAll(/\\(?:u([0-9a-fA-F]{4})|(["\\/]))/g, (_escape, hex: string | undefined, character: string) =>
+    hex === undefined ? character : String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+}
+
+/** Whether the bytes may contain a character of the ASCII needle as a JSON escape, which a byte scan would miss. */
+function mayHaveEscaped(bytes: Buffer, needle: string): boolean {
+  if (!bytes.includes(backslash)) return false;
+  if (/["\\/]/.test(needle)) return true;
+  return bytes.includes('\\u00') && asciiEscapePrefixes.some((prefix) => bytes.includes(prefix));
+}
+
+const backslash = 0x5c;
+const asciiEscapePrefixes = ['2', '3', '4', '5', '6', '7'].map((digit) => `\\u00${digit}`);
 
 /** Non-ASCII capitals whose lowercase form contains an ASCII letter: the Kelvin sign and the Turkish dotted I. */
 const unusualCapitals = [

@@ -15,15 +15,16 @@ class Cluster {
   readonly told: TimelineEvent[] = [];
   readonly #brokers = new Map<number, BrokerState>();
   readonly #topics = new Map<string, TopicState & { readonly partitions: Map<number, PartitionState> }>();
-  readonly timeline = new Timeline({
-    nodeId: 4,
-    wallMs: () => this.now,
-    silentSince: (id) => this.silent.get(id) ?? null,
-    isSecret: (_type, key) => key.endsWith('password'),
-    onEvent: (event) => this.told.push(event),
-  });
+  readonly timeline: Timeline;
 
-  constructor(partitions: number, { index = 0, now = 1_000_000, initial = (one: PartitionState) => one } = {}) {
+  constructor(partitions: number, { index = 0, now = 1_000_000, nodeId = 4, initial = (one: PartitionState) => one } = {}) {
+    this.timeline = new Timeline({
+      nodeId,
+      wallMs: () => this.now,
+      silentSince: (id) => this.silent.get(id) ?? null,
+      isSecret: (_type, key) => key.endsWith('password'),
+      onEvent: (event) => this.told.push(event),
+    });
     [this.index, this.now] = [index, now];
     for (const id of [1, 2, 3]) this.#brokers.set(id, broker(id, false));
     const created = new Map(Array.from({ length: partitions }, (_, i) => [i, initial(partition({ leader: (i % 3) + 1 }))]));
@@ -429,4 +430,40 @@ test('a restarted broker imports the events that it missed and continues their i
     ids.toSorted((a, b) => a - b),
   );
   assert.equal(ids.at(-1), ownId, 'what pages know already has the same number');
+});
+
+test('a controller that loses its majority does not blame itself', () => {
+  const cluster = new Cluster(3, { nodeId: 1 });
+  cluster.timeline.onQuorum({ leaderId: null });
+  cluster.now += 60_000;
+  cluster.timeline.onQuorum({ leaderId: 2 });
+  assert.deepEqual(cluster.lines, [
+    '1 +0 broker 1 is no longer the controller; electing one needs a majority of the voters',
+    '1 +60000 broker 2 is now the controller',
+  ]);
+});
+
+test('a broker that reads of its own fencing does not know how long it was away', () => {
+  const cluster = new Cluster(3, { nodeId: 2 });
+  cluster.fence(3, true);
+  cluster.fence(2, true);
+  assert.deepEqual(
+    cluster.told.map(({ brokerId, isTimeUnknown }) => [brokerId, isTimeUnknown]),
+    [
+      [3, undefined],
+      [2, true],
+    ],
+  );
+});
+
+test('a failure during an outage of the quorum is timed from the lost connection, or else marked as unknown', () => {
+  const cluster = new Cluster(3);
+  cluster.silent.set(2, cluster.now);
+  cluster.timeline.onQuorum({ leaderId: null });
+  cluster.now += 98_000;
+  cluster.timeline.onQuorum({ leaderId: 1 });
+  cluster.fence(2, true);
+  cluster.fence(3, true);
+  const [timed, unknown] = cluster.told.filter(({ kind }) => kind === 'broker-fenced');
+  assert.deepEqual([timed?.sinceMs, timed?.isTimeUnknown, unknown?.isTimeUnknown], [98_000, undefined, true]);
 });

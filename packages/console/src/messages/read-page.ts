@@ -44,6 +44,8 @@ interface PartitionScan {
   rest: OffsetRange;
   /** The matches that have not been added to the page yet, in reading order. */
   found: readonly FoundRecord[];
+  /** The number of records that the last step scanned. */
+  lastScanned: number;
   /** The offset at which the next step starts when reading backward. */
   offset: number;
   /**
@@ -63,6 +65,7 @@ export async function readPage(cluster: Cluster, logs: LogReader, request: PageR
   const scans = stretches.map((rest): PartitionScan => ({
     rest,
     found: [],
+    lastScanned: 0,
     offset: Math.max(rest.from, rest.to - first),
     served: 0,
     unevaluated: [],
@@ -84,6 +87,7 @@ export async function readPage(cluster: Cluster, logs: LogReader, request: PageR
       scanned += part.scanned;
       scan.rest = { partition: part.partition, from: part.from, to: part.to };
       scan.found = part.found;
+      scan.lastScanned = part.scanned;
       if (part.unevaluated !== undefined) scan.unevaluated.push(part.unevaluated);
       if (part.bytesPerOffset > 0) scan.served++;
       const records = isFiltered && part.bytesPerOffset > 0 ? Math.floor(backwardBytes / part.bytesPerOffset) : first;
@@ -93,6 +97,8 @@ export async function readPage(cluster: Cluster, logs: LogReader, request: PageR
   }
   page.merge(true);
   const { messages, rest } = page;
+  // The next page scans again from the first match that did not fit, so it counts those records.
+  for (const { found, lastScanned } of scans) scanned -= lastScanned - (found[0]?.scannedBefore ?? lastScanned);
   let unevaluated: Unevaluated | undefined;
   for (const [i, unread] of rest.entries()) {
     for (const offsets of scans[i]?.unevaluated ?? []) unevaluated = addUnevaluated(unevaluated, offsets, unread);

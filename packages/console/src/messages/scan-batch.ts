@@ -65,9 +65,10 @@ export function scanBatch(
   const { request, part, room } = scan;
   const { isBackward, limit, isCounting = false } = request;
   const { matchPositions: positions, scanned, matched, unexamined } = matchesIn(batch, scan, limit - result.found.length);
-  const stopAt = ({ offset, ordinal }: MatchPosition): number => {
-    result.scanned += isBackward ? scanned - ordinal - 1 : ordinal;
-    return offset;
+  const countBefore = ({ ordinal }: MatchPosition): number => result.scanned + (isBackward ? scanned - ordinal - 1 : ordinal);
+  const stopAt = (position: MatchPosition): number => {
+    result.scanned = countBefore(position);
+    return position.offset;
   };
   for (const position of positions) {
     const isFull = result.found.length >= limit || (room.text <= 0 && result.found.length > 0);
@@ -78,7 +79,7 @@ export function scanBatch(
     const record = reader.record({ topic: request.topic, partition: part.partition }, contentsOf(reader));
     const json = textOf(withStatus(record, part.statuses ?? []), reader.cursor, scan);
     room.text -= json.length;
-    result.found.push({ offset: record.offset, timestamp: record.timestamp, json });
+    result.found.push({ offset: record.offset, timestamp: record.timestamp, json, scannedBefore: countBefore(position) });
   }
   result.matched += matched;
   if (unexamined !== null) return stopAt(unexamined);

@@ -53,6 +53,8 @@ export interface FoundRecord {
   readonly timestamp: number;
   /** The record in the requested form. */
   readonly json: string;
+  /** The number of the part's records that were scanned before this one. */
+  readonly scannedBefore: number;
 }
 
 export interface ScannedPart {

@@ -48,7 +48,7 @@ export function brokerRows({ host, stats, counts }: OverviewSources): BrokerRow[
         disk: reported === undefined || reported.diskTotal === 0 ? null : diskOf(reported),
         failedDirectories: reported?.failedDirectories ?? [],
         rates: known?.rates ?? null,
-        consoleUrl: reported === undefined || reported.consoleUrl === '' ? null : reported.consoleUrl,
+        consoleUrl: stats.consoleUrlOf(broker.brokerId),
         produceMs: reported === undefined || reported.produceMs < 0 ? null : reported.produceMs,
       };
     });

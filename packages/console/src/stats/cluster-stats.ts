@@ -53,6 +53,7 @@ export class ClusterStats {
   readonly #options: ClusterStatsOptions;
   readonly #watched = new Map<number, Watched>();
   readonly #brokers = new Map<number, KnownBroker>();
+  readonly #consoleUrls = new Map<number, string>();
   readonly #groups = new Map<string, KnownGroup>();
   readonly #history = new Map<number, HistoryStats[]>();
   readonly #listeners = new Set<() => void>();
@@ -71,6 +72,11 @@ export class ClusterStats {
 
   get brokers(): ReadonlyMap<number, KnownBroker> {
     return this.#brokers;
+  }
+
+  /** The last URL that the broker has reported for its console. It is kept while the broker is offline. */
+  consoleUrlOf(brokerId: number): string | null {
+    return this.#consoleUrls.get(brokerId) ?? null;
   }
 
   get groups(): ReadonlyMap<string, KnownGroup> {
@@ -239,6 +245,7 @@ export class ClusterStats {
     const now = before === undefined || seconds <= 0 ? (last ?? noRates) : rates(stats, before.stats, seconds);
     const { bytesIn, bytesOut, recordsIn, requests } = now;
     this.#brokers.set(id, { stats, atMs, rates: { bytesIn, bytesOut, recordsIn, requests } });
+    if (stats.consoleUrl !== '') this.#consoleUrls.set(id, stats.consoleUrl);
   }
 
   async #takeLists(id: number, watched: Watched, { topics: ofLeader, groups, shares = [] }: BrokerStats): Promise<void> {
