@@ -8,6 +8,7 @@ import {
   type FetchedBatch,
   type RecordContents,
   type RecordSearch,
+  type RecordSelector,
   type SearchedRecord,
 } from '@jackdaw/client';
 import type { RecordExpression, Verdict } from '@jackdaw/client/expression';
@@ -41,6 +42,7 @@ interface MatchPosition {
 
 export interface Scan {
   readonly request: ScanRequest;
+  readonly selector: RecordSelector | null;
   readonly search: RecordSearch | null;
   readonly expression: RecordExpression | null;
   /** Collects the unevaluated records of the current partition. */
@@ -65,9 +67,10 @@ export function scanBatch(
   const { request, part, room } = scan;
   const { isBackward, limit, isCounting = false } = request;
   const { matchPositions: positions, scanned, matched, unexamined } = matchesIn(batch, scan, limit - result.found.length);
-  const stopAt = ({ offset, ordinal }: MatchPosition): number => {
-    result.scanned += isBackward ? scanned - ordinal - 1 : ordinal;
-    return offset;
+  const countBefore = ({ ordinal }: MatchPosition): number => result.scanned + (isBackward ? scanned - ordinal - 1 : ordinal);
+  const stopAt = (position: MatchPosition): number => {
+    result.scanned = countBefore(position);
+    return position.offset;
   };
   for (const position of positions) {
     const isFull = result.found.length >= limit || (room.text <= 0 && result.found.length > 0);
@@ -78,7 +81,7 @@ export function scanBatch(
     const record = reader.record({ topic: request.topic, partition: part.partition }, contentsOf(reader));
     const json = textOf(withStatus(record, part.statuses ?? []), reader.cursor, scan);
     room.text -= json.length;
-    result.found.push({ offset: record.offset, timestamp: record.timestamp, json });
+    result.found.push({ offset: record.offset, timestamp: record.timestamp, json, scannedBefore: countBefore(position) });
   }
   result.matched += matched;
   if (unexamined !== null) return stopAt(unexamined);
@@ -129,9 +132,9 @@ interface Matches {
 
 function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, requestedCount: number): Matches {
   const { header, records } = batch;
-  const { request, search, expression, filterTime, unevaluated } = scan;
+  const { request, selector, search, expression, filterTime, unevaluated } = scan;
   const { isBackward, isCounting = false } = request;
-  const isFiltered = search !== null || expression !== null;
+  const isFiltered = selector !== null || search !== null || expression !== null;
   const maxMatches = Math.max(0, requestedCount) + 1;
   const matchPositions: MatchPosition[] = [];
   let matched = 0;
@@ -172,8 +175,11 @@ function matchesIn(batch: Batch, scan: Scan & { readonly part: ScanPart }, reque
 }
 
 function verdictOf(reader: BatchReader, scan: Scan & { readonly part: ScanPart }): Verdict {
-  const { request, part, search, expression, schemas } = scan;
+  const { request, part, selector, search, expression, schemas } = scan;
+  if (selector?.matchesTime(reader.timestamp) === false) return false;
   const stored = { topic: request.topic, ...contentsOf(reader) };
+  const keyVerdict = selector?.hasKey !== true || selector.matchesKey(stored, schemas?.jsonOf(stored, 'key') ?? null);
+  if (keyVerdict !== true || (search === null && expression === null)) return keyVerdict;
   const record = schemas?.decoded(stored) ?? stored;
   if (search !== null && !search.matches(searched(record))) return false;
   if (expression === null) return true;
