@@ -218,6 +218,17 @@ test('a read-only console shows the record, and the command of each restore poin
   const from = `'${store?.replaceAll("'", String.raw`'\''`)}'`;
   const restore = `jackdaw restore --from ${from} --backup ${backupId} --point 1 -c server.properties`;
   assert.equal(await commands.last().innerText(), restore);
+  await page.getByLabel('Restore only this topic').fill('absent');
+  await page.getByText('This point does not have the topic.').first().waitFor();
+  // A command is also offered if the broker does not say whether the point has the topic.
+  await page.route('**/backup/points*', (route) =>
+    route.continue({
+      url: route
+        .request()
+        .url()
+        .replace(/&topic=.*/, ''),
+    }),
+  );
   await page.getByLabel('Restore only this topic').fill('$(id)');
   await page.getByText(`${restore} '--topic=$(id)' '--as=$(id)-restored' -b `).waitFor();
   const points = async (query: string): Promise<unknown> =>

@@ -39,6 +39,8 @@ export class MockServer {
   readonly cluster: MockCluster;
   /** All API requests received so far, in the form `POST /topics`. */
   readonly requests: string[] = [];
+  /** While set, the server keeps its connections open, but responds to nothing and sends no events. */
+  isHanging = false;
   readonly #options: MockOptions;
   readonly #streams = new Set<ServerResponse>();
   /** All open event streams, including live tails. */
@@ -94,11 +96,17 @@ export class MockServer {
     this.send({ type: 'overview', data: this.cluster.overview() });
   }
 
+  endStreams(): void {
+    for (const stream of this.#streams) stream.destroy();
+  }
+
   send({ type, data }: ConsoleEvent): void {
+    if (this.isHanging) return;
     for (const stream of this.#streams) stream.write(`event: ${type}\ndata: ${JSON.stringify(data)}\n\n`);
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (this.isHanging) return;
     const { prefix = '/' } = this.#options;
     const url = new URL(request.url ?? '/', 'http://mock');
     const { secondConsole } = this.#options;

@@ -6,7 +6,7 @@
 import { effect, signal } from '@preact/signals';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { overview } from './live.ts';
-import { navigations } from './route.ts';
+import { navigations, route } from './route.ts';
 import { session } from './session.ts';
 
 type DraftMessage =
@@ -68,7 +68,7 @@ export function receiveDraft(): void {
 
 /** Identifies the cluster, the user and the page that a draft belongs to. */
 function draftOwner(): string {
-  return JSON.stringify([session.value?.clusterId, session.value?.principal, location.hash || '#']);
+  return JSON.stringify([session.value?.clusterId, session.value?.principal, route.value.path]);
 }
 
 function isConsoleOrigin(origin: string): boolean {

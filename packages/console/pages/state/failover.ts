@@ -34,6 +34,7 @@ export function enableConsoleFailover(): void {
   effect(() => {
     const since = lostSince.value;
     if (since === null || now.value - since < redirectDelayMs || isProbing || session.value?.isKnownEverywhere !== true) return;
+    if (hasUnfinishedWork()) return;
     isProbing = true;
     void failoverTarget().then((url) => {
       isProbing = false;
