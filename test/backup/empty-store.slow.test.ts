@@ -20,6 +20,7 @@ test('H12: the backup fails in an empty store, until the store is back or the ba
   await cluster.whenHealthReports(/has none of the points/);
   await cluster.expect('backup status --exit-code', 1, /failing[^]*jackdaw backup start-over/);
   assert.match(await cluster.adminPage('/metrics'), /^jackdaw_backup_failing 1$/m);
+  assert.match(await cluster.adminPage('/api/v1/attention'), /"backupProblems":.*has none of the points/);
   assert.equal(existsSync(store), false);
   renameSync(`${store}-away`, store);
   await cluster.nextPoint();

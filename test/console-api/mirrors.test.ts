@@ -58,6 +58,7 @@ test('a mirror shows its topics and their lag, and can be paused, resumed and pr
   await api.send('PUT', '/mirrors/old', { isPaused: true });
   await target.waitFor('the pause', async () => (await api.get<Mirrors>('/mirrors')).mirrors[0]?.isPaused === true);
   assert.equal(await api.errorOf('POST', '/mirrors/old/promote', { topics: ['orders'] }), '409 MIRROR_PAUSED');
+  assert.equal((await topicOf('orders'))?.isPaused, true);
   await api.send('PUT', '/mirrors/old', { isPaused: false });
   await target.waitFor('the end of the pause', async () => (await api.get<Mirrors>('/mirrors')).mirrors[0]?.isPaused === false);
 

@@ -1,7 +1,7 @@
 /** Tests what the console API reports while a broker is drained and stopped, and then while the quorum has no majority. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { alterConfigs, createTopics, setPassword } from '@jackdaw/client';
+import { alterConfigs, createAcls, createTopics, setPassword } from '@jackdaw/client';
 import type { BrokerRow, CancelledMoves, Overview, StartedMoves, TimelineEvent, Transactions } from '@jackdaw/console';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from './api-client.ts';
@@ -9,9 +9,9 @@ import { ApiClient } from './api-client.ts';
 let cluster: TestCluster;
 let api: ApiClient;
 
-async function loggedIn(brokerId: number): Promise<ApiClient> {
+async function loggedIn(brokerId: number, user = 'boss'): Promise<ApiClient> {
   const client = ApiClient.of(cluster, brokerId);
-  await cluster.waitFor('the login', async () => (await client.logIn('boss', 'secret')) === 200);
+  await cluster.waitFor('the login', async () => (await client.logIn(user, 'secret')) === 200);
   return client;
 }
 
@@ -54,6 +54,22 @@ test('a reassignment has a preview, and a cancellation names the reassignments t
   assert.equal(await cancel([{ topic: 'slow', partition: 0, to: [3] }]), 0);
   assert.deepEqual([await cancel(moves), await cancel(moves)], [2, 0]);
   assert.ok((await timeline()).includes('2 reassignments were cancelled'));
+});
+
+test('a drain is not cancelled halfway by a user who may not cancel its reassignments', async () => {
+  const client = await cluster.client();
+  await setPassword(client, 'otto', { password: 'secret', mechanisms: ['SCRAM-SHA-256'], iterations: 4_096 });
+  const acl = { principal: 'User:otto', host: '*', permission: 'ALLOW', patternType: 'LITERAL' } as const;
+  await createAcls(client, [
+    { ...acl, operation: 'ALTER_CONFIGS', resourceType: 'CLUSTER', resourceName: 'kafka-cluster' },
+    { ...acl, operation: 'DESCRIBE', resourceType: 'TOPIC', resourceName: 'slow' },
+  ]);
+  const otto = await loggedIn(1, 'otto');
+  await api.send('POST', '/moves', { topic: 'slow', to: [2] });
+  await cluster.waitFor('the drain', async () => (await otto.errorOf('POST', '/brokers/1/drain')).startsWith('200'));
+  assert.equal(await otto.errorOf('POST', '/brokers/1/restore'), '403 CLUSTER_AUTHORIZATION_FAILED');
+  assert.equal((await brokerRow(1))?.drain, 'paused');
+  await api.send('POST', '/brokers/1/restore');
 });
 
 test('a drain says whether it is paused or done, and a draining broker gets no new replicas', async () => {

@@ -13,6 +13,7 @@ import type {
   Page,
   QueueRow,
   Transactions,
+  WaitingRecords,
 } from '@jackdaw/console';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import { Queue, Worker } from '@jackdaw/queue';
@@ -192,6 +193,7 @@ test('removing a delayed job that has come due says that it is now waiting', asy
   await queue.add({}, { jobId: 'weekly', delay: '1h' });
   const list = async (state: string) => (await api.get<JobList>(`/queues/reports/jobs?state=${state}`)).jobs;
   await cluster.waitFor('the delayed job', async () => (await list('delayed')).length === 1);
+  assert.equal((await api.get<WaitingRecords>('/topics/reports.schedule/waiting')).isQueue, true);
   const shown = { id: 'weekly', record: (await list('delayed'))[0]?.record };
   await api.send('POST', '/queues/reports/jobs', { ...shown, action: 'retry' });
   await cluster.waitFor('the delivery', async () => (await list('waiting')).length === 1 && (await list('delayed')).length === 0);

@@ -173,6 +173,7 @@ export {
   brokerVersions,
   describeCluster,
   hasHiddenTopics,
+  mayAlterCluster,
   alterReplicaLogDirs,
   describeLogDirs,
   storageFanOut,

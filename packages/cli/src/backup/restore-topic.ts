@@ -43,6 +43,11 @@ interface ValidatedTopic {
   readonly checkTimestamp: (timestamp: number) => void;
 }
 
+/** A command has one client, so its first connection must have these options. */
+export function connectForRestore(context: Context): Promise<Cluster> {
+  return context.connect({ withCodecs: true, clientId: restoreClientId });
+}
+
 export function restoreTopic(topicName: string, args: TopicRestoreArgs, context: Context): Promise<ExitCode> {
   const { out } = context;
   const name = args.as ?? topicName;
@@ -50,7 +55,7 @@ export function restoreTopic(topicName: string, args: TopicRestoreArgs, context:
     throw new UsageError('an internal topic is restored only with its cluster');
   const givenConfigs = parsePairs(args['topic-config'] ?? [], '--topic-config');
   const accepted = parseAccepted(args.accept, obstacleCodes);
-  const connect = (): Promise<Cluster> => context.connect({ withCodecs: true, clientId: restoreClientId });
+  const connect = (): Promise<Cluster> => connectForRestore(context);
 
   const restore = async (point: OpenPoint): Promise<ExitCode> => {
     const isPointChosen = args.at !== undefined || args.point !== undefined;

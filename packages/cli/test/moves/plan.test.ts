@@ -85,6 +85,12 @@ test('--from replaces replicas in place, alternating between targets, and keeps 
   );
 });
 
+test('a broker that is marked for draining receives no replicas', () => {
+  const moves = moveTo(select([parseSelection('orders:0')], situation), [4, 5]);
+  const error = errorOf(() => checkMoves(moves, { ...situation, draining: [5] }, { mayReplace: false }));
+  assert.match(error, /^BROKER_DRAINING: broker 5 is marked for draining/);
+});
+
 test('invalid reassignments are rejected with the value, the limit and a remedy', () => {
   const check = (word: string, to: readonly number[]): string =>
     errorOf(() => checkMoves(moveTo(select([parseSelection(word)], situation), to), situation, { mayReplace: false }));

@@ -1,7 +1,7 @@
 /**
  * Admin functions for the cluster itself: brokers, the metadata quorum, log directories and leader elections.
  */
-import { apis, type DescribeQuorumResponse } from '@jackdaw/protocol';
+import { AclOperation, apis, type DescribeQuorumResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import type { VersionRange } from '../connection.ts';
 import { expectSuccess, UnsupportedError, type KafkaError } from '../errors.ts';
@@ -270,4 +270,14 @@ export async function electLeaders(
 /** Returns the API versions that a broker supports, by API key. */
 export async function brokerVersions(cluster: Cluster, nodeId: number): Promise<ReadonlyMap<number, VersionRange>> {
   return (await cluster.connectionTo(nodeId)).versions;
+}
+
+/** Whether the user has ALTER on the cluster (KIP-430). */
+export async function mayAlterCluster(cluster: Cluster): Promise<boolean> {
+  const describe = async (): Promise<boolean> => {
+    const body = await cluster.callAny(apis.describeCluster, { includeClusterAuthorizedOperations: true });
+    expectSuccess(body.errorCode, body.errorMessage);
+    return (body.clusterAuthorizedOperations & (1 << AclOperation.ALTER)) !== 0;
+  };
+  return await cluster.retrying(describe, { what: 'describe the cluster' });
 }

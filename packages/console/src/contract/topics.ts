@@ -135,6 +135,8 @@ export interface WaitingRecords {
   readonly records: readonly WaitingRecord[];
   /** The partitions with due records that are not being delivered. `isListed` is false if `records` omits the partition. */
   readonly stuck: readonly { readonly partition: number; readonly reason: string; readonly isListed: boolean }[];
+  /** Present for a queue's schedule topic. There, delivering a repeating job adds a run, and keeps the next one. */
+  readonly isQueue?: true;
 }
 
 export interface NewTopic {

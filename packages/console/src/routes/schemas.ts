@@ -72,7 +72,7 @@ async function register(call: Call): Promise<RegisteredVersion> {
   const existing = await lookUp();
   const { id } = await callRegistry<{ readonly id: number }>(call, { ...request, url: `${url}/versions` }).catch(
     async (error: unknown) => {
-      if (!(error instanceof ApiError) || error.code !== 'SCHEMA_REGISTRY_409') throw error;
+      if (!(error instanceof ApiError) || error.status !== 409) throw error;
       const { problems = [] } = (await check(call).catch(() => null)) ?? {};
       throw problems.length === 0 ? error : new ApiError(409, error.code, `the schema is incompatible: ${problems.join('; ')}`);
     },

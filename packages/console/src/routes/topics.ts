@@ -245,7 +245,7 @@ async function listPendingRecords(call: Call): Promise<WaitingRecords> {
       onStuck: (partition) => stuck.push(partition),
     }),
   );
-  return { records, stuck };
+  return { records, stuck, ...(call.host.queueOf(topic) !== null && { isQueue: true }) };
 }
 
 async function alterPendingRecord(call: Call): Promise<{ readonly partition: number; readonly offset: number }> {

@@ -36,6 +36,10 @@ test('a single broker reports lost records, and /health/settled passes without n
     assert.doesNotMatch(body, /orders/);
     if (check === 'settled') assert.match(body, /found damaged data in 1 partition .*; this broker has lost records/);
   }
+  const getApi = async (path: string): Promise<string> =>
+    (await fetch(`http://127.0.0.1:${broker.broker?.adminPort}/api/v1/${path}`)).text();
+  assert.match(await getApi('overview'), /found damaged data in 1 partition/);
+  assert.match(await getApi('attention'), /"damagedPartitions":\[\{"brokerId":1,"names":\["orders-0"\]/);
 });
 
 test('a replica that has fetched its damaged records again reports them as repaired', async (context) => {

@@ -1,7 +1,7 @@
 /**
  * `jackdaw broker drain ID…`: moves all replicas and leaderships off the given brokers and assigns them no new ones.
  */
-import { alterReassignments, listReassignments, type Cluster } from '@jackdaw/client';
+import { alterReassignments, listReassignments, mayAlterCluster, type Cluster } from '@jackdaw/client';
 import { changesToCancelDrain } from '@jackdaw/client/drain';
 import { someNames } from '@jackdaw/metadata';
 import { beginDrain, changeBalance, followDrain, isLeaving } from '../../balance/drain.ts';
@@ -91,8 +91,14 @@ async function cancel({ out }: Context, { cluster, situation, ids }: Cancelled):
     const hint = drain.size === 0 ? 'no broker is being drained' : `brokers being drained: ${[...drain].join(', ')}`;
     throw new CommandError('NOT_DRAINED', `broker ${wrong} is not being drained`, { hint });
   }
+  const findLeaving = async () => (await listReassignments(cluster)).filter((one) => isLeaving(one, ids));
+  // Cancelling the drain's reassignments is the second step, and needs another ACL than the first.
+  if ((await findLeaving()).length > 0 && !(await mayAlterCluster(cluster))) {
+    const message = "cancelling the drain's reassignments requires ALTER on the cluster; nothing was changed";
+    throw new CommandError('CLUSTER_AUTHORIZATION_FAILED', message);
+  }
   await changeBalance(cluster, changesToCancelDrain(situation, ids));
-  const leaving = (await listReassignments(cluster)).filter((one) => isLeaving(one, ids));
+  const leaving = await findLeaving();
   await alterReassignments(
     cluster,
     leaving.map(({ topic, partition }) => ({ topic, partition, replicas: null })),
