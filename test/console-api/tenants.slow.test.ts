@@ -60,7 +60,7 @@ test('the timeline names only the topics and groups that the user may describe',
   assert.deepEqual([await count(rita, 'red-orders'), await count(rita, 'blue-')], [3, 0]);
 });
 
-test('without ACLs on the dead-letter topic, a queue shows its other jobs, and a purge of dead jobs removes nothing', async () => {
+test('without ACLs on its dead-letter topic, a queue shows its other jobs, and a full purge removes nothing', async () => {
   await cluster.createQueue('red-jobs', { attempts: 1, partitions: 1 });
   const detailOf = (api: ApiClient): Promise<QueueDetail> => api.get('/queues/red-jobs');
   const options = { brokers: cluster.bootstrapServers, onError: () => {} };

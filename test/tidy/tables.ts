@@ -278,7 +278,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/[a-z]+\/src\/index\.ts$/,
   /^packages\/client\/src\/security\/(exports|openid)\.ts$/,
   /^packages\/client\/src\/(admin\/drain|expression\/expression)\.ts$/,
-  /^packages\/base\/src\/json-text\.ts$/,
+  /^packages\/base\/src\/(json-text|notation\/exports)\.ts$/,
   /^packages\/queue\/src\/writer\.ts$/,
   /^packages\/cli\/src\/(docs-)?main\.ts$/,
   // The entry points of the bundles (scripts/bundle.mjs).

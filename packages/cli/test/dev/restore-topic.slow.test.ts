@@ -12,7 +12,7 @@ interface Points {
   readonly points?: readonly { readonly point: number; readonly contents: { readonly hasTopic?: boolean } | null }[];
 }
 
-test('a topic is restored with the key of the development cluster, from a point that the console says has it', async (context) => {
+test('a topic is restored with the key of the development cluster, from a point that has it', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-dev-restore-'));
   const [store, dataDir] = [join(directory, 'store'), ['--data-dir', join(directory, 'dev')]];
   context.after(async () => {
