@@ -11,8 +11,8 @@ import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const built = `${root}packages/console/dist/pages/`;
 const kibibyte = 1024;
-const largestBrotli = 68 * kibibyte;
-const largestGzip = 79 * kibibyte;
+const largestBrotli = 69 * kibibyte;
+const largestGzip = 80 * kibibyte;
 const largestOnDemandGzip = 21 * kibibyte;
 
 /** The files that the script imports only when it needs them. All others are loaded before the first page is shown. */

@@ -17,7 +17,8 @@ import {
   TransactionalProducer,
   type Cluster,
 } from '@jackdaw/client';
-import { Queue, RejectJobError, Worker } from '@jackdaw/queue';
+import type { AddedJob } from '@jackdaw/console';
+import { RejectJobError, Worker } from '@jackdaw/queue';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import type { Browser, Page } from 'playwright-core';
 import { noBrowser, openPage, startBrowser } from './browser.ts';
@@ -66,6 +67,8 @@ const field = (name: string) => page.getByRole('textbox', { name, exact: true })
 const confirm = (name: string) => page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
 const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
 const failure = (status: string) => page.locator(`[data-status=${status}]`).first().waitFor();
+const post = (path: string, data: object) =>
+  page.request.post(`${url}api/v1/${path}`, { headers: { 'x-jackdaw-console': '1' }, data });
 const unavailable = { status: 503, json: { error: { code: 'BROKER_NOT_AVAILABLE', message: 'the coordinator is loading' } } };
 
 async function logIn(user: string): Promise<void> {
@@ -189,8 +192,7 @@ test('records show their date and zone, and one that was deleted cannot be downl
   await see(/xend$/);
   const [download] = await Promise.all([page.waitForEvent('download'), button('Download').click()]);
   assert.equal((JSON.parse(await readFile(await download.path(), 'utf8')) as { value: string }).value, long);
-  const trim = { headers: { 'x-jackdaw-console': '1' }, data: { name: 'dated', before: '1' } };
-  assert.ok((await page.request.post(`${url}api/v1/topics/dated/trim`, trim)).ok());
+  assert.ok((await post('topics/dated/trim', { name: 'dated', before: '1' })).ok());
   await button('Download').click();
   await see('there is no record at offset 0');
 });
@@ -222,12 +224,14 @@ test('a group points to the transaction that blocks it, and Abort spares the nex
 test('the link of a job opens that job, although a newer one has its id', options, async (t) => {
   await cluster.createQueue('twins', { idWindow: '1s' });
   const brokers = cluster.bootstrapServers;
-  const queue = new Queue('twins', { brokers });
   const worker = new Worker('twins', () => Promise.reject(new RejectJobError('invalid')), { brokers, onError: () => {} });
-  t.after(() => Promise.all([worker.close(), queue.close()]));
+  t.after(() => worker.close());
   await open('queues/twins?state=dead');
   for (const data of ['older', 'newer']) {
-    await cluster.waitFor('the id to be free', async () => !(await queue.add(data, { jobId: 'twin' })).isDuplicate);
+    await cluster.waitFor('the id to be free', async () => {
+      const response = await post('queues/twins/add', { value: JSON.stringify(data), jobId: 'twin' });
+      return !((await response.json()) as AddedJob).isDuplicate;
+    });
     await see(data);
   }
   await page.getByRole('row', { name: /older/ }).getByRole('link', { name: 'twin', exact: true }).click();

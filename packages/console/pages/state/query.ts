@@ -1,6 +1,6 @@
 /**
- * Loads a page's data when it opens, periodically while it is visible, after every action, and after a reconnect. The hook returns
- * no error, because it reports its failures to the nearest `DataScope` itself.
+ * Loads a page's data when it opens, periodically while it is visible, after every action, and after a reconnect. The hook
+ * returns no error, because it reports its failures to the nearest `DataScope` itself.
  */
 import { effect } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';

@@ -130,15 +130,17 @@ function Acls() {
     <List<AclRow>
       kind="acls"
       columns={aclColumns}
-      keyOf={({ principal, permission, operation, resourceType, resourceName, host, patternType }) =>
-        `${principal} ${permission} ${operation} ${resourceType} ${aclResourceName(resourceName, patternType === 'prefixed')} ${host}`
-      }
+      keyOf={(acl) => [acl.principal, acl.permission, acl.operation, acl.resourceType, resourceOf(acl), acl.host].join(' ')}
       onRemove={(body) => call(['acls'], { method: 'DELETE', body })}
       add="Add an ACL"
       empty="There are no ACLs, so allow.everyone.if.no.acl.found determines access."
       dialog={(props) => <AclDialog {...props} />}
     />
   );
+}
+
+function resourceOf({ resourceName, patternType }: AclRow): string {
+  return aclResourceName(resourceName, patternType === 'prefixed');
 }
 
 const aclColumns: readonly Column<AclRow>[] = [
@@ -155,10 +157,9 @@ const aclColumns: readonly Column<AclRow>[] = [
   {
     id: 'resource',
     title: 'Resource',
-    cell: ({ resourceType, resourceName, patternType }) => (
+    cell: (acl) => (
       <>
-        <span class="quiet">{visibleLine(resourceType)}</span>{' '}
-        <Name text={aclResourceName(resourceName, patternType === 'prefixed')} />
+        <span class="quiet">{visibleLine(acl.resourceType)}</span> <Name text={resourceOf(acl)} />
       </>
     ),
   },

@@ -123,7 +123,7 @@ function Drain({ broker: { id, drain, leaders } }: { broker: BrokerRow }) {
           <p>
             {chosen === 'Restore'
               ? 'Replicas and leaders will be assigned to this broker again.'
-              : `Its ${plural(leaders, 'leader')} and all its replicas will be moved to other brokers, so that it can be removed.`}
+              : `Its ${plural(leaders, 'leader')} and all its replicas will move to other brokers, so that it can be stopped.`}
           </p>
         </Dialog>
       )}

@@ -119,7 +119,9 @@ export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: b
         }
       />
       {data?.records.length === maxRecords && <p class="quiet">Showing the first {maxRecords}.</p>}
-      {decision !== null && <ConfirmDialog topic={topic} decision={decision} onClose={() => setDecision(null)} />}
+      {decision !== null && (
+        <ConfirmDialog topic={topic} isQueue={data?.isQueue === true} decision={decision} onClose={() => setDecision(null)} />
+      )}
     </>
   );
 }
@@ -141,7 +143,7 @@ function actionsColumn(decide: (decision: Decision) => void): Column<WaitingReco
   };
 }
 
-function ConfirmDialog(props: { topic: string; decision: Decision; onClose: () => void }) {
+function ConfirmDialog(props: { topic: string; isQueue: boolean; decision: Decision; onClose: () => void }) {
   const { action, record } = props.decision;
   const { partition, offset, target, repeat } = record;
   const isDrop = action === 'drop';
@@ -150,7 +152,9 @@ function ConfirmDialog(props: { topic: string; decision: Decision; onClose: () =
       ? { drop: 'The record will never be delivered', deliver: 'The record will be delivered immediately' }
       : {
           drop: 'The record will stop repeating, and nothing more will be delivered',
-          deliver: 'The next occurrence will be delivered now, instead of at its time,',
+          deliver: props.isQueue
+            ? 'The job keeps its schedule, and an extra run will be delivered now'
+            : 'The next occurrence will be delivered now, instead of at its time,',
         };
   return (
     <Dialog
