@@ -24,7 +24,12 @@ export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
   const before = query.get('before') ?? null;
   // The time input has a resolution of one second. Add 999 ms to include every restore point within the chosen second.
   const at = before === null && Number.isFinite(time) ? time + 999 : null;
-  const { data, reload } = useApi<RestorePointsData>(['backup', 'points'], { query: { at, before, topic }, everyMs: null });
+  const { data, reload } = useApi<RestorePointsData>(['backup', 'points'], {
+    query: { at, before, topic },
+    everyMs: null,
+    // The previous rows say nothing about another topic.
+    keepsPrevious: topic === '',
+  });
   // Reload for a new restore point only while the list is empty. If rows shifted under the pointer, the user could copy the
   // restore command of the wrong point.
   const hasRows = (data?.points.length ?? 0) > 0;
@@ -50,7 +55,11 @@ export function RestorePoints({ store, backupId, newestPoint }: PointsProps) {
     title: 'Restore command',
     cell: ({ point, contents }) => {
       if (contents === null) return 'This point cannot be restored.';
-      return contents.hasTopic === false ? 'This point does not have the topic.' : <Command text={commandOf(point)} />;
+      return topic !== '' && contents.hasTopic === false ? (
+        'This point does not have the topic.'
+      ) : (
+        <Command text={commandOf(point)} />
+      );
     },
   };
   return (
