@@ -75,7 +75,7 @@ browserTest("a draft moves to another broker's console without entering a URL", 
     context.on('request', (request) => urls.push(request.url()));
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
     await cluster.waitFor('the links to all consoles', async () => {
-      const { brokers } = (await (await fetch(`${urlOf(2)}api/v1/brokers`)).json()) as { brokers: { consoleUrl: unknown }[] };
+      const { brokers } = (await (await fetch(`${urlOf(1)}api/v1/brokers`)).json()) as { brokers: { consoleUrl: unknown }[] };
       return brokers.every(({ consoleUrl }) => consoleUrl !== null);
     });
     await page.goto(`${urlOf(1)}#/topics/orders/produce`);

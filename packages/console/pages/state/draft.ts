@@ -71,8 +71,16 @@ function draftOwner(): string {
   return JSON.stringify([session.value?.clusterId, session.value?.principal, route.value.path]);
 }
 
+/**
+ * Brokers exchange their consoles' URLs only while a page is open, so this one may never have learned the URL of the broker that
+ * is down. Any port on that broker's host is then accepted.
+ */
 function isConsoleOrigin(origin: string): boolean {
   const prefixOf = (url: string): string => `${url}/`.replace(/^(https?:\/\/)(127\.0\.0\.1|\[::1\])(?=[:/])/, '$1localhost');
-  const brokers = overview.value?.brokers ?? [];
-  return brokers.some(({ consoleUrl }) => consoleUrl !== null && prefixOf(consoleUrl).startsWith(prefixOf(origin)));
+  const sender = prefixOf(origin);
+  return (overview.value?.brokers ?? []).some(({ consoleUrl, host }) => {
+    if (consoleUrl !== null) return prefixOf(consoleUrl).startsWith(sender);
+    const hostname = host.includes(':') ? `[${host}]` : host;
+    return sender.replace(/:\d+\/$/, '/') === prefixOf(`${location.protocol}//${hostname}`);
+  });
 }
