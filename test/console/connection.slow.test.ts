@@ -81,7 +81,10 @@ browserTest("a draft moves to another broker's console without entering a URL", 
     await page.goto(`${urlOf(1)}#/topics/orders/produce`);
     await page.getByRole('textbox', { name: 'Value', exact: true }).fill('confidential');
     await cluster.broker(1).kill();
-    const [tab] = await Promise.all([context.waitForEvent('page'), page.getByRole('link', { name: 'broker 2' }).click()]);
+    const [tab] = await Promise.all([
+      context.waitForEvent('page'),
+      page.getByRole('link', { name: 'broker 2', exact: true }).click(),
+    ]);
     await tab.waitForFunction(() => document.querySelector('textarea')?.value === 'confidential');
     await tab.getByText('Served by broker 2').waitFor();
     assert.deepEqual(
