@@ -65,11 +65,12 @@ function withoutJsonEscapes(text: string): string {
 function mayHaveEscaped(bytes: Buffer, needle: string): boolean {
   if (!bytes.includes(backslash)) return false;
   if (/["\\/]/.test(needle)) return true;
-  return bytes.includes('\\u00') && asciiEscapePrefixes.some((prefix) => bytes.includes(prefix));
+  return bytes.includes('\\u') && asciiEscapePrefixes.some((prefix) => bytes.includes(prefix));
 }
 
 const backslash = 0x5c;
-const asciiEscapePrefixes = ['2', '3', '4', '5', '6', '7'].map((digit) => `\\u00${digit}`);
+/** The escapes of ASCII characters, and of `unusualCapitals`, begin with these. */
+const asciiEscapePrefixes = [...Array.from({ length: 8 }, (_, digit) => `\\u00${digit}`), '\\u212', '\\u0130'];
 
 /** Non-ASCII capitals whose lowercase form contains an ASCII letter: the Kelvin sign and the Turkish dotted I. */
 const unusualCapitals = [
