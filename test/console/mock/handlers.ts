@@ -68,6 +68,7 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ['GET topics/*/history', (_cluster, { query }) => chartHistory(query, [2])],
   ['GET brokers/*/history', (_cluster, { query }) => chartHistory(query, [])],
   ['GET topics/*/lag', (cluster) => topicLag(cluster.groups.values())],
+  ['GET topics/*/filter', () => null],
   ['GET topics/*/usage', () => topicUsage],
   ['GET groups/*', (cluster, request) => cluster.groupDetail(groupOf(cluster, request))],
   ['DELETE groups/*', (cluster, request) => ({ ok: cluster.groups.delete(groupOf(cluster, request).id) })],

@@ -219,7 +219,7 @@ async function servePage(name: string, response: ServerResponse): Promise<void> 
 }
 
 function reply(response: ServerResponse, status: number, body: unknown): void {
-  response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+  response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body ?? null));
 }
 
 async function readBody(request: IncomingMessage): Promise<unknown> {

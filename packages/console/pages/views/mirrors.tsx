@@ -7,7 +7,6 @@ import { ActionButton } from '../parts/form.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
 import { Badge, Name, Problem, Prose } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
-import { useAutomaticPreview } from '../state/preview.ts';
 import { useApi } from '../state/query.ts';
 import { linkTo } from '../state/route.ts';
 import { can } from '../state/session.ts';
@@ -234,30 +233,20 @@ interface PromoteDialogProps extends Promotion {
 
 function PromoteDialog({ mirror, topic, onClose, onPromoted }: PromoteDialogProps) {
   const [isNow, setIsNow] = useState(false);
-  const promote = (body: object, dryRun: boolean) =>
-    call<{ topics: readonly string[]; warnings?: readonly string[] }>(['mirrors', mirror, 'promote'], {
-      method: 'POST',
-      body,
-      query: { dryRun },
-    });
-  // The dry run only lists the topics, so that one which is added to the mirror afterwards is not promoted unseen.
-  const { result: all, error } = useAutomaticPreview(topic === null ? { isNow: true } : null, (body) => promote(body, true));
-  const topics = topic === null ? all?.topics : [topic];
   return (
     <Dialog
       title={topic === null ? 'Promote all topics' : 'Promote the topic'}
       action="Promote"
       isDangerous={isNow}
-      isReady={topics !== undefined}
       onClose={onClose}
-      onConfirm={async () => onPromoted((await promote({ isNow, topics }, false)).warnings ?? [])}
+      onConfirm={async () => {
+        const { warnings = [] } = await call<{ warnings?: readonly string[] }>(['mirrors', mirror, 'promote'], {
+          method: 'POST',
+          body: { isNow, ...(topic === null ? {} : { topics: [topic] }) },
+        });
+        onPromoted(warnings);
+      }}
     >
-      {error !== null && <Problem text={error} />}
-      {all !== null && (
-        <p class="preview">
-          {plural(all.topics.length, 'topic')}: {visibleLine(all.topics.join(', '))}
-        </p>
-      )}
       <p>
         Mirroring of <Name text={topic ?? mirror} /> stops once the source's last record is copied. Clients can then produce to
         this cluster. Stop the producers and consumers on the source cluster first. Nothing is promoted if the copy differs from
