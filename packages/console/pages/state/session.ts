@@ -21,7 +21,7 @@ let userChanges = 0;
 export async function loadSession(): Promise<void> {
   const before = userChanges;
   const next = await call<Session>(['session']);
-  if (before === userChanges && JSON.stringify(next) !== JSON.stringify(session.value)) session.value = next;
+  if (before === userChanges && JSON.stringify(next) !== JSON.stringify(session.value)) updateSession(next);
 }
 
 export async function logIn(login: Login): Promise<void> {
@@ -37,18 +37,20 @@ export async function signOn(page: string): Promise<void> {
   location.assign(url);
 }
 
-/** Why the last logout ended the session only in this browser. The login page shows it. */
+/** The login page's message: the session has ended without a logout, or a logout has ended it only in this browser. */
 export const logoutProblem = signal<string | null>(null);
 
 export async function logOut(): Promise<void> {
+  let problem: string | null = null;
   try {
     await call(['session'], { method: 'DELETE' });
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 'LOGOUT_INCOMPLETE') throw error;
-    logoutProblem.value = error.message;
+    problem = error.message;
   }
   userChanges++;
   requireLogin();
+  logoutProblem.value = problem;
   // The URL may hold a search, which the next user must not see.
   location.replace('#/');
   // A user with a client certificate is still known.
@@ -73,7 +75,13 @@ export function usable<Right extends string>(rights: readonly Right[] | undefine
 
 function requireLogin(): void {
   const current = session.value;
-  if (current !== null) session.value = { ...current, isLoginRequired: true, principal: null };
+  if (current !== null) updateSession({ ...current, isLoginRequired: true, principal: null });
+}
+
+function updateSession(next: Session): void {
+  const wasLoggedIn = session.value?.isLoginRequired === true && !isLoginMissing();
+  session.value = next;
+  if (wasLoggedIn && isLoginMissing()) logoutProblem.value = 'Your session has ended. Log in again.';
 }
 
 onLoginRequired.current = requireLogin;

@@ -11,7 +11,7 @@ import { Figure } from '../parts/figure.tsx';
 import { HistoryCharts } from '../parts/history-charts.tsx';
 import { TimeLag } from '../parts/lag.tsx';
 import { Skeleton, Table, type Column } from '../parts/table.tsx';
-import { Badge, Name, Problem } from '../parts/texts.tsx';
+import { Badge, Empty, Name, Problem } from '../parts/texts.tsx';
 import { TrimTopic } from '../parts/trim-dialog.tsx';
 import { call, shownTopic } from '../state/api.ts';
 import { useDraft } from '../state/draft.ts';
@@ -109,7 +109,12 @@ function Part({ name, part, topic }: { name: string; part: string; topic: TopicD
         />
       );
     case 'produce':
-      return <Produce topic={name} partitions={topic.partitions} />;
+      if (usable(topic.rights).includes('write')) return <Produce topic={name} partitions={topic.partitions} />;
+      return (
+        <Empty>
+          {session.value?.isReadOnly === true ? 'This console is read-only.' : 'Producing requires WRITE on this topic.'}
+        </Empty>
+      );
     case 'waiting':
       return <PendingRecords topic={name} mayWrite={usable(topic.rights).includes('write')} />;
     case 'dead-letters':
