@@ -78,6 +78,7 @@ test('a drain says whether it is paused or done, and a draining broker gets no n
   await api.send('POST', '/brokers/3/drain');
   assert.equal((await brokerRow(3))?.drain, 'paused');
   assert.ok((await timeline()).includes('draining broker 3'));
+  assert.ok((await timeline()).includes('balancing was paused'));
   assert.equal(await api.errorOf('POST', '/moves?dryRun=1', { topic: 'slow', to: [3] }), '409 BROKER_DRAINING');
   await api.send('DELETE', '/topics/small', { name: 'small' });
   await cluster.waitFor('the end of the drain', async () => (await brokerRow(3))?.drain === 'done');

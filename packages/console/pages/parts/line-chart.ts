@@ -20,7 +20,7 @@ const axisWidth = 68;
 const rightPadding = 18;
 /** Grid line intervals: whole minutes on the x axis, and powers of two on the y axis, which suit both bytes and milliseconds. */
 const minutes = [60, 120, 300, 600, 1800, 3600, 7200];
-const binarySteps = [0.1, 0.2, 0.5, ...Array.from({ length: 50 }, (_none, power) => 2 ** power)];
+const binarySteps = Array.from({ length: 50 }, (_none, power) => 2 ** power);
 /** Grid line intervals: `decimalSteps` for counts, and `timeSteps` for durations in seconds. */
 export const decimalSteps = Array.from({ length: 16 }, (_none, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
 export const timeSteps = [

@@ -8,6 +8,7 @@ import { Timeline } from '../overview/timeline.tsx';
 import { BrokerTable } from '../parts/broker-table.tsx';
 import { Chart } from '../parts/chart.tsx';
 import { DataScope } from '../parts/data-scope.tsx';
+import { decimalSteps } from '../parts/line-chart.ts';
 import { Metric } from '../parts/metric.tsx';
 import { Prose } from '../parts/texts.tsx';
 import { historyPoints, lostSince, overview } from '../state/live.ts';
@@ -105,7 +106,8 @@ function VerdictPanel({ data }: { data: OverviewData }) {
 
 function Metrics({ data }: { data: OverviewData }) {
   const { rates } = data;
-  const troubled = data.offline > 0 ? 'bad' : 'warn';
+  // Only a controller marks partitions as offline.
+  const isOfflineUnknown = data.offline === 0 && data.brokers.some(({ isUnreachable }) => isUnreachable);
   return (
     <dl class="figures">
       <Metric title="Bytes in" value={`${bytes(rates.bytesIn)}/s`} note={`${short(rates.recordsIn)} records/s`} />
@@ -121,7 +123,12 @@ function Metrics({ data }: { data: OverviewData }) {
         note={data.underMinIsr === 0 ? 'partitions' : `${count(data.underMinIsr)} under min ISR (acks=all fails)`}
         tone={data.underReplicated === 0 ? '' : 'warn'}
       />
-      <Metric title="Offline" value={count(data.offline)} note="partitions" tone={data.offline === 0 ? '' : troubled} />
+      <Metric
+        title="Offline"
+        value={isOfflineUnknown ? 'unknown' : count(data.offline)}
+        note="partitions"
+        tone={data.offline > 0 ? 'bad' : isOfflineUnknown ? 'warn' : ''}
+      />
       <Metric
         title="Reassignments"
         value={count(data.moving)}
@@ -145,13 +152,21 @@ const latency = [
   { title: 'produce', color: '--accent', value: ({ produceMs }: HistoryPoint) => produceMs },
   { title: 'fetch', color: '--second', value: ({ fetchMs }: HistoryPoint) => fetchMs },
 ];
+const latencySteps = [0.1, 0.2, 0.5, ...decimalSteps];
 const rate = (value: number) => `${bytes(value)}/s`;
 
 function Graphs({ points }: { points: readonly HistoryPoint[] }) {
   return (
     <div class="graphs">
       <Chart title="Traffic" lines={traffic} format={rate} points={points} empty="No data yet." />
-      <Chart title="Latency, p99" lines={latency} format={duration} points={points} empty="No produces or fetches." />
+      <Chart
+        title="Latency, p99"
+        lines={latency}
+        format={duration}
+        steps={latencySteps}
+        points={points}
+        empty="No produces or fetches."
+      />
     </div>
   );
 }

@@ -26,5 +26,11 @@ async function listPoints({ host, rights, query, scope, withClient }: Call): Pro
   const last = atMs === null ? { point: Math.min(before - 1, newest) } : { atMs };
   const requested = query.get('topic') ?? '';
   const topic = requested !== '' && rights.on('TOPIC', requested, 'DESCRIBE') ? requested : null;
-  return scope.resumeAfter(host.listRestorePoints({ backupId, last, limit: pointsPerPage, topic }));
+  const page = await scope.resumeAfter(host.listRestorePoints({ backupId, last, limit: pointsPerPage, topic }));
+  // A directory that is no longer mounted looks empty, and does not fail.
+  if (page.points.length === 0 && newestPoint !== null && atMs === null && before > newest)
+    throw unavailable(
+      `cannot list the restore points: point ${newest} was written, but this broker does not find it in the store`,
+    );
+  return page;
 }

@@ -62,10 +62,8 @@ function configChanges(change: ClusterChange, cluster: ClusterState, isSecret: I
       return isSecret(type === 'topic' ? 'topic' : 'broker', name) ? `${name} changed` : `${name} is ${shown(value)}`;
     });
     const whose = type === 'broker' && resourceName === '' ? 'all brokers' : `${type} ${resourceName}`;
-    // A drain also changes the balancer's list of brokers to fill, which says nothing to an operator.
-    const isDrain = type === 'broker' && names.has(balanceKeys.drain) && [...names].every((name) => drainKeys.has(name));
-    const text = isDrain ? drainText(overrides?.get(balanceKeys.drain) ?? '') : `${whose}: ${listed(values)}`;
-    changes.push({ kind: 'config-changed', text });
+    const action = type === 'broker' ? balancerActionText(names, overrides) : null;
+    changes.push({ kind: 'config-changed', text: action ?? `${whose}: ${listed(values)}` });
   }
   for (const name of change.changedFeatures) {
     changes.push({ kind: 'config-changed', text: `feature level of ${name} is now ${cluster.features.get(name) ?? 0}` });
@@ -73,8 +71,14 @@ function configChanges(change: ClusterChange, cluster: ClusterState, isSecret: I
   return changes;
 }
 
-function drainText(value: string): string {
-  const ids = value.match(/\d+/g)?.map(Number) ?? [];
+/** Describes a drain or a pause, which are stored as configs. Returns null for any other change. */
+function balancerActionText(names: ReadonlySet<string>, overrides: ReadonlyMap<string, string> | undefined): string | null {
+  const paused = overrides?.get(balanceKeys.paused);
+  if (names.size === 1 && names.has(balanceKeys.paused) && paused !== undefined)
+    return /true/i.test(paused) ? 'balancing was paused' : 'balancing was resumed';
+  // A drain also changes the balancer's list of brokers to fill, which says nothing to an operator.
+  if (!names.has(balanceKeys.drain) || ![...names].every((name) => drainKeys.has(name))) return null;
+  const ids = overrides?.get(balanceKeys.drain)?.match(/\d+/g)?.map(Number) ?? [];
   return ids.length === 0 ? 'no broker is being drained' : `draining ${brokersText(ids)}`;
 }
 
