@@ -152,8 +152,8 @@ export class Connection {
    * the first one after ApiVersions. A broker at `max.connections` closes a new connection at once, also without a reason.
    */
   #securityHint(): string {
-    const { tls, sasl } = this.#options;
-    if (this.#pending.size === 0) return '';
+    const { tls, sasl, isPreauthenticated } = this.#options;
+    if (this.#pending.size === 0 || isPreauthenticated) return '';
     if (this.#versions.size === 0) {
       const orTls = tls === undefined ? ', or the listener may require TLS, which this client does not use' : '';
       return `; the broker may be at its connection limit${orTls}`;

@@ -173,6 +173,7 @@ export {
   brokerVersions,
   describeCluster,
   hasHiddenTopics,
+  mayAlterCluster,
   alterReplicaLogDirs,
   describeLogDirs,
   storageFanOut,
@@ -344,6 +345,8 @@ export {
 export { listOverdueQueues, overdueQueueWarning } from './admin/overdue-queues.ts';
 export { cronMisreadingOf } from './cron-misreading.ts';
 export {
+  checkNewUserName,
+  createUser,
   deleteUser,
   importUsers,
   listUsers,
@@ -373,6 +376,7 @@ export {
 } from './admin/topics.ts';
 export {
   abortHangingTransaction,
+  abortTransaction,
   describeProducers,
   describeTransaction,
   fenceProducer,

@@ -39,6 +39,8 @@ export class MockServer {
   readonly cluster: MockCluster;
   /** All API requests received so far, in the form `POST /topics`. */
   readonly requests: string[] = [];
+  /** While set, the server keeps its connections open, but responds to nothing and sends no events. */
+  isHanging = false;
   readonly #options: MockOptions;
   readonly #streams = new Set<ServerResponse>();
   /** All open event streams, including live tails. */
@@ -63,6 +65,7 @@ export class MockServer {
     await new Promise<void>((resolve) => this.#server.listen(this.#port, '127.0.0.1', resolve));
     this.#port = (this.#server.address() as AddressInfo).port;
     this.#timer = setInterval(() => {
+      this.send({ type: 'heartbeat', data: null });
       this.send({ type: 'overview', data: this.cluster.overview() });
       this.send({ type: 'history', data: this.cluster.historyPoint(Date.now()) });
     }, overviewMs);
@@ -93,11 +96,17 @@ export class MockServer {
     this.send({ type: 'overview', data: this.cluster.overview() });
   }
 
+  endStreams(): void {
+    for (const stream of this.#streams) stream.destroy();
+  }
+
   send({ type, data }: ConsoleEvent): void {
+    if (this.isHanging) return;
     for (const stream of this.#streams) stream.write(`event: ${type}\ndata: ${JSON.stringify(data)}\n\n`);
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (this.isHanging) return;
     const { prefix = '/' } = this.#options;
     const url = new URL(request.url ?? '/', 'http://mock');
     const { secondConsole } = this.#options;
@@ -210,7 +219,7 @@ async function servePage(name: string, response: ServerResponse): Promise<void> 
 }
 
 function reply(response: ServerResponse, status: number, body: unknown): void {
-  response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+  response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body ?? null));
 }
 
 async function readBody(request: IncomingMessage): Promise<unknown> {

@@ -1,28 +1,59 @@
 /**
  * The current user and their permissions. Pages call `can` to hide actions that are not allowed.
  */
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import type { Login, Session, SignOnRedirect } from '../../src/contract.ts';
-import { call, onLoginRequired } from './api.ts';
+import { ApiError, call, onLoginRequired } from './api.ts';
 
 /** Null until the broker's first response. */
 export const session = signal<Session | null>(null);
 
+/** Identifies whose data the console holds. All data is dropped when this changes. Null until the user is known. */
+export const viewer = computed(() => {
+  const current = session.value;
+  if (current === null || isLoginMissing()) return null;
+  return JSON.stringify([current.clusterId, current.principal, current.rights.describeCluster]);
+});
+
+/** Counts logins and logouts, so that the response to an earlier request cannot undo one. */
+let userChanges = 0;
+
 export async function loadSession(): Promise<void> {
-  session.value = await call<Session>(['session']);
+  const before = userChanges;
+  const next = await call<Session>(['session']);
+  if (before === userChanges && JSON.stringify(next) !== JSON.stringify(session.value)) updateSession(next);
 }
 
 export async function logIn(login: Login): Promise<void> {
-  session.value = await call<Session>(['session'], { method: 'POST', body: login });
+  const next = await call<Session>(['session'], { method: 'POST', body: login, isHarmless: true });
+  userChanges++;
+  logoutProblem.value = null;
+  session.value = next;
 }
 
 /** Sends the browser to the identity provider, which returns it to the given page. */
 export async function signOn(page: string): Promise<void> {
-  location.assign((await call<SignOnRedirect>(['session', 'oidc'], { method: 'POST', body: { page } })).url);
+  const { url } = await call<SignOnRedirect>(['session', 'oidc'], { method: 'POST', body: { page }, isHarmless: true });
+  location.assign(url);
 }
 
+/** The login page's message: the session has ended without a logout, or a logout has ended it only in this browser. */
+export const logoutProblem = signal<string | null>(null);
+
 export async function logOut(): Promise<void> {
-  await call(['session'], { method: 'DELETE' });
+  let problem: string | null = null;
+  try {
+    await call(['session'], { method: 'DELETE' });
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.code !== 'LOGOUT_INCOMPLETE') throw error;
+    problem = error.message;
+  }
+  userChanges++;
+  requireLogin();
+  logoutProblem.value = problem;
+  // The URL may hold a search, which the next user must not see.
+  location.replace('#/');
+  // A user with a client certificate is still known.
   await loadSession();
 }
 
@@ -42,7 +73,15 @@ export function usable<Right extends string>(rights: readonly Right[] | undefine
   return session.value?.isReadOnly === false ? (rights ?? []) : [];
 }
 
-onLoginRequired.current = () => {
+function requireLogin(): void {
   const current = session.value;
-  if (current !== null) session.value = { ...current, isLoginRequired: true, principal: null };
-};
+  if (current !== null) updateSession({ ...current, isLoginRequired: true, principal: null });
+}
+
+function updateSession(next: Session): void {
+  const wasLoggedIn = session.value?.isLoginRequired === true && !isLoginMissing();
+  session.value = next;
+  if (wasLoggedIn && isLoginMissing()) logoutProblem.value = 'Your session has ended. Log in again.';
+}
+
+onLoginRequired.current = requireLogin;

@@ -1,16 +1,19 @@
 // The Access page: ACLs, users and quotas.
-import type { AclRow, QuotaRow, UserRow } from '../../src/contract.ts';
+import { aclResourceName, quotaTypes } from '@jackdaw/base/notation';
+import type { AclRow, DeletedUser, QuotaRow, UserRow } from '../../src/contract.ts';
 import { AclDialog, QuotaDialog, UserDialog } from '../parts/access-dialogs.tsx';
 import { useState } from 'preact/hooks';
-import { bytes, count, visibleLine } from '../format.ts';
+import { plural, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Tabs } from '../parts/fields.tsx';
 import { ChangePassword } from '../parts/password-dialog.tsx';
-import { Table, type Column } from '../parts/table.tsx';
+import { Search, Table, type Column } from '../parts/table.tsx';
 import { Badge, Empty, Name, Prose } from '../parts/texts.tsx';
+import { announce } from '../state/action.ts';
 import { call } from '../state/api.ts';
+import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
-import { linkTo } from '../state/route.ts';
+import { linkTo, route } from '../state/route.ts';
 import { can } from '../state/session.ts';
 
 const tabs = [
@@ -35,24 +38,32 @@ interface ListProps<Row> {
   readonly kind: 'acls' | 'users' | 'quotas';
   readonly columns: readonly Column<Row>[];
   readonly keyOf: (row: Row) => string;
-  /** Builds the body of the DELETE request for a row. */
-  readonly bodyOf: (row: Row) => unknown;
+  readonly onRemove: (row: Row) => Promise<unknown>;
   /** Renders a row's actions other than Remove. */
   readonly actionsOf?: (row: Row) => preact.ComponentChild;
   readonly add: string;
   readonly empty: string;
-  readonly dialog: (props: { onClose: () => void; reload: () => void }) => preact.ComponentChild;
+  readonly dialog: (props: { onClose: () => void }) => preact.ComponentChild;
+}
+
+type ListData<Row> = { readonly [Kind in ListProps<Row>['kind']]?: readonly Row[] } & {
+  readonly warning?: string;
+  readonly hasNoAuthorizer?: true;
+};
+
+function withoutAuthorizer({ message }: Error): { hasNoAuthorizer: true } | null {
+  return /no authorizer/i.test(message) ? { hasNoAuthorizer: true } : null;
 }
 
 /** The list shared by ACLs, users and quotas, which differ only in their columns and dialog. */
-function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog }: ListProps<Row>) {
-  const { data, error, reload } = useApi<Readonly<Record<string, readonly Row[]>> & { readonly warning?: string }>([kind]);
-  const [search, setSearch] = useState('');
+function List<Row>({ kind, columns, keyOf, onRemove, actionsOf, add, empty, dialog }: ListProps<Row>) {
+  const { data } = useApi<ListData<Row>>([kind], { recover: withoutAuthorizer });
+  const search = route.value.query.get('search') ?? '';
   const [removed, setRemoved] = useState<Row | null>(null);
-  const [isAdding, setIsAdding] = useState(false);
+  const [isAdding, setIsAdding] = useDraft('access.isAdding', false);
   const searchText = search.toLowerCase();
   const rows = data?.[kind]?.filter((row) => keyOf(row).toLowerCase().includes(searchText)) ?? null;
-  const mayAlter = can('alterCluster');
+  const mayAlter = can(kind === 'quotas' ? 'alterConfigs' : 'alterCluster');
   const remove: Column<Row> = {
     id: 'remove',
     title: '',
@@ -65,16 +76,13 @@ function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog
       </div>
     ),
   };
+  if (data?.hasNoAuthorizer === true) {
+    return <Empty>No authorizer is configured, so all operations are allowed. Set authorizer.class.name to enable ACLs.</Empty>;
+  }
   return (
     <>
       <div class="toolbar">
-        <input
-          type="search"
-          aria-label="Search"
-          placeholder="Search"
-          value={search}
-          onInput={(event) => setSearch(event.currentTarget.value)}
-        />
+        <Search label="Search" />
         {mayAlter && (
           <button type="button" class="primary" onClick={() => setIsAdding(true)}>
             {add}
@@ -92,20 +100,16 @@ function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog
         columns={mayAlter ? [...columns, remove] : columns}
         rows={rows}
         keyOf={keyOf}
-        error={error}
         empty={search === '' ? empty : 'Nothing matches.'}
       />
-      {isAdding && dialog({ onClose: () => setIsAdding(false), reload })}
+      {isAdding && dialog({ onClose: () => setIsAdding(false) })}
       {removed !== null && (
         <Dialog
           title="Remove this entry?"
           action="Remove"
           isDangerous
           onClose={() => setRemoved(null)}
-          onConfirm={async () => {
-            await call([kind], { method: 'DELETE', body: bodyOf(removed) });
-            reload();
-          }}
+          onConfirm={() => onRemove(removed)}
         >
           <p>
             <Name text={keyOf(removed)} />
@@ -122,23 +126,21 @@ function List<Row>({ kind, columns, keyOf, bodyOf, actionsOf, add, empty, dialog
 }
 
 function Acls() {
-  const { error } = useApi<unknown>(['acls']);
-  if (error !== null && /no authorizer/i.test(error)) {
-    return <Empty>No authorizer is configured, so all operations are allowed. Set authorizer.class.name to enable ACLs.</Empty>;
-  }
   return (
     <List<AclRow>
       kind="acls"
       columns={aclColumns}
-      keyOf={({ principal, permission, operation, resourceType, resourceName, host, patternType }) =>
-        `${principal} ${permission} ${operation} ${resourceType} ${patternType} ${resourceName} ${host}`
-      }
-      bodyOf={(row) => row}
+      keyOf={(acl) => [acl.principal, acl.permission, acl.operation, acl.resourceType, resourceOf(acl), acl.host].join(' ')}
+      onRemove={(body) => call(['acls'], { method: 'DELETE', body })}
       add="Add an ACL"
       empty="There are no ACLs, so allow.everyone.if.no.acl.found determines access."
       dialog={(props) => <AclDialog {...props} />}
     />
   );
+}
+
+function resourceOf({ resourceName, patternType }: AclRow): string {
+  return aclResourceName(resourceName, patternType === 'prefixed');
 }
 
 const aclColumns: readonly Column<AclRow>[] = [
@@ -155,11 +157,9 @@ const aclColumns: readonly Column<AclRow>[] = [
   {
     id: 'resource',
     title: 'Resource',
-    cell: ({ resourceType, resourceName, patternType }) => (
+    cell: (acl) => (
       <>
-        <span class="quiet">{visibleLine(resourceType)}</span> <Name text={resourceName} />
-        {patternType === 'prefixed' && '…'}
-        {patternType === 'literal' && resourceName !== '*' && resourceName.includes('*') && <span class="quiet"> (literal)</span>}
+        <span class="quiet">{visibleLine(acl.resourceType)}</span> <Name text={resourceOf(acl)} />
       </>
     ),
   },
@@ -175,13 +175,19 @@ function Users() {
         { id: 'mechanisms', title: 'SCRAM mechanisms', isMinor: true, cell: ({ mechanisms }) => mechanisms.join(', ') },
       ]}
       keyOf={({ name }) => name}
-      bodyOf={({ name }) => ({ name })}
+      onRemove={removeUser}
       actionsOf={({ name }) => <ChangePassword user={name} look="small" />}
       add="Add a user"
       empty="There are no SCRAM users."
       dialog={(props) => <UserDialog {...props} />}
     />
   );
+}
+
+async function removeUser({ name }: UserRow): Promise<void> {
+  const { remainingAcls: acls } = await call<DeletedUser>(['users'], { method: 'DELETE', body: { name } });
+  if (acls !== null && acls > 0)
+    announce(`User ${name} was removed. The ACLs tab still lists its ${plural(acls, 'ACL')}.`, 'warn');
 }
 
 function entityText(entity: QuotaRow['entity']): string {
@@ -191,8 +197,7 @@ function entityText(entity: QuotaRow['entity']): string {
 }
 
 function quotaText(key: string, value: number): string {
-  if (key.endsWith('_byte_rate')) return `${bytes(value)}/s`;
-  return key === 'request_percentage' ? `${value} %` : count(value);
+  return quotaTypes.find((type) => type.key === key)?.show(value) ?? String(value);
 }
 
 function Quotas() {
@@ -216,7 +221,7 @@ function Quotas() {
         },
       ]}
       keyOf={({ entity }) => entityText(entity)}
-      bodyOf={({ entity }) => ({ entity })}
+      onRemove={({ entity, quotas }) => call(['quotas'], { method: 'DELETE', body: { entity, quotas } })}
       add="Set a quota"
       empty="No quotas are configured."
       dialog={(props) => <QuotaDialog {...props} />}

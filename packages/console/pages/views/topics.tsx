@@ -1,14 +1,16 @@
 // The list of topics. The server searches, sorts and pages it, so it stays fast with 10,000 topics.
 import { useState } from 'preact/hooks';
-import type { NewTopic, Page, TopicRow } from '../../src/contract.ts';
+import type { CreatedTopic, NewTopic, Page, TopicRow } from '../../src/contract.ts';
 import { bytes, count, plural, short, visibleLine } from '../format.ts';
-import { Dialog } from '../parts/dialog.tsx';
-import { Field, Select } from '../parts/fields.tsx';
+import { readConfigs, readInteger } from '../input.ts';
+import { Dialog, stayOpen } from '../parts/dialog.tsx';
+import { Field, Select, TextArea } from '../parts/fields.tsx';
 import { Figure } from '../parts/figure.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
-import { Badge, Command, Name, type Tone } from '../parts/texts.tsx';
+import { Badge, Command, Name, Prose, type Tone } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
+import { useDraft } from '../state/draft.ts';
 import { useApi } from '../state/query.ts';
 import { changeQuery, go, linkTo, route } from '../state/route.ts';
 import { can, session } from '../state/session.ts';
@@ -120,7 +122,7 @@ const unusedTimes = [
 
 export function Topics() {
   const unusedFor = route.value.query.get('unusedFor') ?? '';
-  const [isCreating, setIsCreating] = useState(false);
+  const [isCreating, setIsCreating] = useDraft('topic.isCreating', false);
   return (
     <>
       <header class="head">
@@ -149,8 +151,12 @@ function TopicTable({ unusedFor }: { unusedFor: string }) {
   const { query, sort, offset, search } = useListQuery('name');
   // A search or a filter is about single topics, so it lists those of a queue separately.
   const filters = { unusedFor, foldQueues: search === '' && unusedFor === '' };
-  const { data: loaded, error } = useApi<Page<TopicRow>>(['topics'], { query: { ...query, ...filters }, everyMs: refreshMs });
-  const data = unusedFor !== '' && error !== null ? null : loaded;
+  const { data: loaded, status } = useApi<Page<TopicRow>>(['topics'], {
+    query: { ...query, ...filters },
+    everyMs: refreshMs,
+    keepsPrevious: true,
+  });
+  const data = unusedFor !== '' && status === 'stale' ? null : loaded;
   const hasQueues = data?.items.some(({ folded }) => folded !== undefined) === true;
   const empty = unusedFor === '' ? <NoTopics /> : 'No topic is known to be unused for that long.';
   return (
@@ -159,7 +165,6 @@ function TopicTable({ unusedFor }: { unusedFor: string }) {
         label="Topics"
         columns={columns}
         sort={sort}
-        error={error}
         rows={data?.items ?? null}
         keyOf={({ name }) => name}
         empty={search === '' ? empty : `No topic matches “${search}”.`}
@@ -180,49 +185,55 @@ function NoTopics() {
 }
 
 function CreateTopic({ onClose }: { onClose: () => void }) {
-  const [name, setName] = useState('');
-  const [partitions, setPartitions] = useState('');
-  const [replicas, setReplicas] = useState('');
-  const [configs, setConfigs] = useState('');
-  async function create(): Promise<void> {
+  const [name, setName] = useDraft('topic.name', '');
+  const [partitions, setPartitions] = useDraft('topic.partitions', '');
+  const [replicas, setReplicas] = useDraft('topic.replicas', '');
+  const [configs, setConfigs] = useDraft('topic.configs', '');
+  const input = JSON.stringify([name, partitions, replicas, configs]);
+  const [checked, setChecked] = useState<{ input: string; warnings: readonly string[] } | null>(null);
+  const warnings = checked?.input === input ? checked.warnings : [];
+  /** Creates the topic at once, unless its dry run has warnings that the user has not seen. */
+  async function create(): Promise<typeof stayOpen | void> {
     const body: NewTopic = {
       name,
-      ...(partitions === '' ? {} : { partitions: Number(partitions) }),
-      ...(replicas === '' ? {} : { replicationFactor: Number(replicas) }),
-      ...(configs.trim() === '' ? {} : { configs: pairsOf(configs) }),
+      ...(partitions === '' ? {} : { partitions: readInteger('Partitions', partitions) }),
+      ...(replicas === '' ? {} : { replicationFactor: readInteger('Replicas', replicas) }),
+      ...(configs.trim() === '' ? {} : { configs: readConfigs(configs) }),
     };
+    if (body.configs !== undefined && warnings.length === 0) {
+      const preview = await call<CreatedTopic>(['topics'], { method: 'POST', body, query: { dryRun: true } });
+      setChecked({ input, warnings: preview.warnings ?? [] });
+      if ((preview.warnings?.length ?? 0) > 0) return stayOpen;
+    }
     await call(['topics'], { method: 'POST', body });
     go(linkTo(['topics', name]));
   }
   return (
-    <Dialog title="Create topic" action="Create" isReady={name !== ''} onConfirm={create} onClose={onClose}>
+    <Dialog
+      title="Create topic"
+      action={warnings.length === 0 ? 'Create' : 'Create anyway'}
+      isReady={name !== ''}
+      onConfirm={create}
+      onClose={onClose}
+    >
       <Field label="Name" value={name} onText={setName} />
       <div class="pair">
         <Field label="Partitions" value={partitions} onText={setPartitions} placeholder="default" inputMode="numeric" />
         <Field label="Replicas" value={replicas} onText={setReplicas} placeholder="default" inputMode="numeric" />
       </div>
-      <label class="field">
-        <span>Configuration</span>
-        <textarea
-          rows={3}
-          spellcheck={false}
-          placeholder={'retention.ms=7d\ncleanup.policy=compact'}
-          value={configs}
-          onInput={(event) => setConfigs(event.currentTarget.value)}
-        />
-        <small>One key=value per line. Omitted configs use the cluster defaults.</small>
-      </label>
+      <TextArea
+        label="Configuration"
+        rows={3}
+        placeholder={'retention.ms=7d\ncleanup.policy=compact'}
+        value={configs}
+        onText={setConfigs}
+        hint="One key=value per line. Omitted configs use the cluster defaults."
+      />
+      {warnings.map((warning) => (
+        <p key={warning} class="note warn">
+          Warning: <Prose text={warning} />.
+        </p>
+      ))}
     </Dialog>
-  );
-}
-
-/** Parses one `key=value` pair per line. A line without `=` gets an empty value, which the broker validates. */
-export function pairsOf(text: string): Record<string, string> {
-  const pairs = text.split('\n').filter((line) => line.trim() !== '');
-  return Object.fromEntries(
-    pairs.map((line) => {
-      const [key = '', value = ''] = line.split(/=(.*)/s);
-      return [key.trim(), value.trim()];
-    }),
   );
 }
