@@ -1,5 +1,6 @@
 // The layout shared by all pages: navigation, cluster identity and connection status.
 import type { ComponentChild } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { duration, visibleLine } from './format.ts';
 import { DataScope } from './parts/data-scope.tsx';
 import { ActionButton, ActionNotice } from './parts/form.tsx';
@@ -128,6 +129,10 @@ function focusContent(event: Event): void {
 function Side({ current }: { current: string }) {
   const user = session.value;
   const verdict = overview.value?.verdict;
+  // On a phone, the navigation is one row that scrolls sideways.
+  useEffect(() => {
+    document.querySelector('.side [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
+  }, [current]);
   return (
     <header class="side">
       <a class="brand" href={linkTo([])}>

@@ -50,12 +50,12 @@ export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayC
       (!isChangedOnly || entry.source !== 'default') && `${entry.name} ${entry.documentation}`.toLowerCase().includes(searchText),
   );
   const rows = searchText === '' ? found : found?.toSorted((a, b) => rankOf(a.name, searchText) - rankOf(b.name, searchText));
-  const changed = entries?.filter(({ source }) => source !== 'default').length ?? 0;
+  const changed = entries?.filter(({ source }) => source !== 'default').length;
   return (
     <>
       <div class="toolbar">
         <Search label="Search configs" placeholder="Search config names and descriptions" />
-        <QueryCheck name="changed" label={`Non-default values only (${count(changed)})`} />
+        <QueryCheck name="changed" label={`Non-default values only${changed === undefined ? '' : ` (${count(changed)})`}`} />
       </div>
       <Table
         key={`${isChangedOnly} ${search}`}

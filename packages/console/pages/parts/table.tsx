@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import { count } from '../format.ts';
 import { useHasFailure } from '../state/data-scope.ts';
 import { changeQuery, route } from '../state/route.ts';
+import { session } from '../state/session.ts';
 import { Empty } from './texts.tsx';
 
 export interface Column<Row> {
@@ -23,6 +24,8 @@ export interface TableProps<Row> {
   readonly rows: readonly Row[] | null;
   readonly keyOf: (row: Row) => string | number;
   readonly empty?: ComponentChildren;
+  /** Set if the broker leaves out the rows that the user may not describe, so that an empty table does not prove that none exist. */
+  readonly isFilteredByAcls?: boolean;
   /** More rows than this are split into pages. To return to the first page, change the table's `key`. */
   readonly maxRows?: number | undefined;
   readonly sort?: { readonly by: string; readonly isDescending: boolean; readonly onSort: (by: string) => void };
@@ -31,10 +34,17 @@ export interface TableProps<Row> {
 /** On a phone, a table with more columns shows each row as a block of labeled values. */
 const maxPhoneColumns = 3;
 
-export function Table<Row>({ label, columns, rows, keyOf, empty, sort, maxRows = 100 }: TableProps<Row>) {
+export function Table<Row>({ label, columns, rows, keyOf, empty, isFilteredByAcls, sort, maxRows = 100 }: TableProps<Row>) {
   const [page, setPage] = useState(0);
   if (rows === null) return <Skeleton />;
-  if (rows.length === 0) return <Empty>{empty ?? 'Nothing here.'}</Empty>;
+  if (rows.length === 0) {
+    return (
+      <Empty>
+        {empty ?? 'Nothing here.'}
+        {isFilteredByAcls === true && session.value?.isLoginRequired === true && <p>This list has only what you may describe.</p>}
+      </Empty>
+    );
+  }
   // A refresh may have removed the rows of the chosen page.
   const offset = Math.min(page, Math.ceil(rows.length / maxRows) - 1) * maxRows;
   const major = columns.filter(({ isMinor }) => isMinor !== true);

@@ -81,6 +81,7 @@ export function Groups() {
       </header>
       <Table
         label="Groups"
+        isFilteredByAcls
         columns={columns}
         sort={sort}
         rows={data?.items ?? null}

@@ -59,6 +59,7 @@ export function Queues() {
       </header>
       <Table
         label="Queues"
+        isFilteredByAcls
         columns={columns}
         sort={sort}
         rows={data?.items ?? null}

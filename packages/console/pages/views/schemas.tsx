@@ -49,6 +49,7 @@ export function Schemas() {
       </header>
       <Table
         label="Subjects"
+        isFilteredByAcls
         columns={columns}
         sort={sort}
         rows={data?.items ?? null}

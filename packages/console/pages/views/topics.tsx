@@ -163,6 +163,7 @@ function TopicTable({ unusedFor }: { unusedFor: string }) {
     <>
       <Table
         label="Topics"
+        isFilteredByAcls
         columns={columns}
         sort={sort}
         rows={data?.items ?? null}

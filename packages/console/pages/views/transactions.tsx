@@ -35,6 +35,7 @@ export function Transactions() {
       )}
       <Table
         label="Transactions"
+        isFilteredByAcls
         columns={columnsFor(mayAbort ? setAborted : null)}
         sort={sort}
         rows={data?.items ?? null}

@@ -1,5 +1,5 @@
 /** Routes for the charts on the topic, group and broker pages, and for the time lag of a topic's groups. */
-import { groupLagHistory, topicLagHistories } from '@jackdaw/client';
+import { describeGroupActivity, groupLagHistory, topicLagHistories } from '@jackdaw/client';
 import { ApiError, badRequest, notFound, type TopicState } from '@jackdaw/http';
 import type { ChartHistory, TopicLag } from '../contract.ts';
 import { lagsOf, orUnknown, progressOf } from '../groups/group-progress.ts';
@@ -66,7 +66,9 @@ async function groupHistory(call: Call): Promise<ChartHistory> {
   const lag = (await withClient((cluster) => groupLagHistory(cluster, id, isLong))) ?? [];
   if (lag.length === 0) {
     await stats.whenListed();
-    if (!stats.groups.has(id)) throw notFound(`group ${id} not found`);
+    // The list of groups is a few seconds old, so it lacks a new group.
+    const exists = stats.groups.has(id) || (await withClient((cluster) => describeGroupActivity(cluster, id))).state !== 'Dead';
+    if (!exists) throw notFound(`group ${id} not found`);
   }
   return { stepMs, points: chartPoints({ lag: [lag] }, stepMs, host.clock.wallMs()), incompleteBrokers: [], brokersAtLimit: [] };
 }

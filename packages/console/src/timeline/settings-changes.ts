@@ -84,7 +84,7 @@ function balancerActionText(names: ReadonlySet<string>, overrides: ReadonlyMap<s
 
 function aclText({ principal, permissionType, operation, resourceType, resourceName, patternType, host }: AclState): string {
   const may = permissionType === AclPermission.DENY ? 'may not' : 'may';
-  const verb = nameOf(AclOperation, operation);
+  const verb = operation === AclOperation.ALL ? 'perform any operation on' : nameOf(AclOperation, operation);
   const resource = `${nameOf(AclResource, resourceType)} ${aclResourceName(resourceName, patternType === AclPattern.PREFIXED)}`;
   return `${principal} ${may} ${verb} ${resource}${host === '*' ? '' : ` from ${host}`}`;
 }
