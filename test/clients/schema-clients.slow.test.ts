@@ -4,11 +4,14 @@
  * A driver has two commands, both of which print JSON. `write URL TOPIC FORMAT` registers the three schemas in order. It prints
  * a base64 record for each of the first two, and the HTTP status with which the third was rejected. `read URL TOPIC FORMAT
  * RECORD…` prints the records as a consumer with the second schema sees them. The Go driver reads the schemas from `SCHEMAS`.
- * The clients are installed once, into the client matrix's cache.
+ * The clients are installed once, into the client matrix's cache. A browser then checks that the console decodes the records.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
+import type { Browser } from 'playwright-core';
+import { noBrowser, openPage, startBrowser } from '../console/browser.ts';
+import { see } from '../console/page-steps.ts';
 import { MissingProgramError } from '../peer/missing-program.ts';
 import { requestRegistry, registryConfig, registryUrl } from '../schema-registry/registry-client.ts';
 import { evolvingSchemas, readWithNewSchema } from './evolving-schemas.ts';
@@ -30,12 +33,16 @@ const clients = [
 ];
 
 let cluster: TestCluster;
+let browser: Promise<Browser> | undefined;
 
 before(async () => {
   const topics = clients.flatMap(({ name }) => [...evolvingSchemas.keys()].map((format) => `${name}-${format}`));
-  cluster = await startCluster({ brokers: 3, topics, config: registryConfig });
+  cluster = await startCluster({ brokers: 3, topics, config: { ...registryConfig, 'admin.port': 0 } });
 });
-after(() => cluster.stop());
+after(async () => {
+  await (await browser)?.close();
+  await cluster.stop();
+});
 
 for (const { name, title, installed } of clients) {
   for (const [format, schemas] of evolvingSchemas) {
@@ -62,8 +69,27 @@ for (const { name, title, installed } of clients) {
         (await requestRegistry(cluster, ['GET', `/subjects/${topic}-value/versions`], { broker: 2 })).body,
         [1, 2],
       );
+      await context.test('the console decodes and searches the records', { skip: noBrowser }, () => checkConsole(topic));
     });
   }
+}
+
+async function checkConsole(topic: string): Promise<void> {
+  const url = `http://127.0.0.1:${cluster.broker(2).broker?.adminPort}/#/topics/${topic}?from=start`;
+  const { page, faults } = await openPage(await (browser ??= startBrowser()), url);
+  await see(page, '2 messages');
+  const values = await page.locator('.message-line').allInnerTexts();
+  assert.deepEqual(
+    values.map((line) => JSON.parse(line.slice(line.indexOf('{'))) as unknown),
+    [{ id: 7 }, readWithNewSchema[1]],
+  );
+  await page.getByLabel('Expression').fill('json.id == 8');
+  await see(page, '1 found in 2 records');
+  await page.locator('.message-line').click();
+  await page.locator('.content.json').getByText('two pieces').waitFor();
+  await see(page, /^schema \d+$/);
+  await page.context().close();
+  assert.deepEqual(faults, []);
 }
 
 function orError(installing: Promise<Command>): Promise<Command | Error> {
