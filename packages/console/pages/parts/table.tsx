@@ -24,7 +24,7 @@ export interface TableProps<Row> {
   readonly rows: readonly Row[] | null;
   readonly keyOf: (row: Row) => string | number;
   readonly empty?: ComponentChildren;
-  /** Set if the broker leaves out the rows that the user may not describe, so that an empty table does not prove that none exist. */
+  /** Set if the broker omits the rows that the user may not describe, so an empty table does not prove that none exist. */
   readonly isFilteredByAcls?: boolean;
   /** More rows than this are split into pages. To return to the first page, change the table's `key`. */
   readonly maxRows?: number | undefined;
