@@ -14,7 +14,7 @@ test('small logs are compacted during a slow compaction, and other slow logs are
       events.push(`${name} ${isClean ? 'done' : 'stopped'}`);
       return { kind: isClean ? 'compacted' : 'interrupted' };
     };
-    const upkeep = { compact, compactionRange: () => (isClean ? null : { dirtyRatio }) };
+    const upkeep = { compact, rollIfOverdue: () => undefined, compactionRange: () => (isClean ? null : { dirtyRatio }) };
     return { config: { isCompact: true, minCleanableDirtyRatio: 0 }, upkeep };
   };
   const logs = [logOf('slow', 20, 1), logOf('also slow', 20, 0.9), logOf('small', 1, 0.5)];

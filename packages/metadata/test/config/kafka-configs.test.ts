@@ -32,6 +32,7 @@ const deliberate = new Map([
   ['min.insync.replicas', 'int dynamic 2'],
   ['node.id', 'int restart 1'],
   ['process.roles', 'list restart broker,controller'],
+  ['share.isolation.level', 'string dynamic read_committed'],
   ['socket.listen.backlog.size', 'int restart 4096'],
 ]);
 
