@@ -7,7 +7,7 @@ import { setPassword } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { jackdaw } from './warm-jackdaw.ts';
 
-export async function startClusterWithUser(t: TestContext, topics: string[], config: Record<string, number> = {}) {
+export async function startClusterWithUser(t: TestContext, topics: string[], config: Record<string, number | string> = {}) {
   const cluster = await startCluster({
     secure: true,
     topics,

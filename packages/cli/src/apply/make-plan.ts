@@ -49,7 +49,7 @@ export async function makePlan(cluster: Cluster, declared: Declarations, options
   if (!plan.isPruning) return plan;
   if (planning !== null) {
     const queueNames = new Set(queues?.map(({ name }) => name));
-    if (queues !== null) await pruneQueues(planning, (name) => queueNames.has(name));
+    if (queues !== null) await pruneQueues(planning, topics ?? [], (name) => queueNames.has(name));
     const deletedQueues = plan.steps
       .filter(({ kind, action }) => kind === 'queue' && action === 'delete')
       .map(({ name }) => name);

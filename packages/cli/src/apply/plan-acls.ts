@@ -27,7 +27,14 @@ export async function planAcls(plan: Plan, cluster: Cluster, declared: readonly 
     plan.reject(missing[0]?.at ?? null, 'the ACLs differ', error);
   }
   if (missing.length > 0) await planCreations(plan, cluster, { missing, existing, isForLater });
-  return () => planDeletions(plan, cluster, extra);
+  const extraIds = new Set(extra.map(idOf));
+  const kept = [...existing.filter((acl) => !extraIds.has(idOf(acl))), ...missing.map(({ acl }) => acl)];
+  const isOpenByDefault = extra.length > 0 && commonSettings(await readAuthorizers(cluster))?.allowsWithoutAcl === true;
+  return () => planDeletions(plan, cluster, extra, (acl) => isOpenByDefault && !kept.some((other) => covers(other, acl)));
+}
+
+function readAuthorizers(cluster: Cluster): ReturnType<typeof authorizers> {
+  return authorizers(cluster.probing()).catch(() => new Map<number, null>());
 }
 
 interface Creations {
@@ -37,7 +44,7 @@ interface Creations {
 }
 
 async function planCreations(plan: Plan, cluster: Cluster, { missing, existing, isForLater }: Creations): Promise<void> {
-  const settings = await authorizers(cluster.probing()).catch(() => new Map<number, null>());
+  const settings = await readAuthorizers(cluster);
   const warning = enforcementWarning(settings);
   if (warning !== null) plan.warnings.push(warning);
   const hasNoAuthorizer = settings.size > 0 && commonSettings(settings) === null;
@@ -88,10 +95,14 @@ async function findObstacles(
   return earlier.length > 0 ? earlier : findObstacles(cluster, declared.slice(half), false);
 }
 
-function planDeletions(plan: Plan, cluster: Cluster, extra: readonly Acl[]): void {
+/** `opens` tells whether the ACL's resource will be open to everyone without it. */
+function planDeletions(plan: Plan, cluster: Cluster, extra: readonly Acl[], opens: (acl: Acl) => boolean): void {
   const stepOf = (acl: Acl): Step => {
-    const consequence =
+    const change =
       acl.permission === 'ALLOW' ? `${lossOf(acl)}, unless another ACL allows it` : `${acl.principal} can gain access`;
+    const consequence = opens(acl)
+      ? `every user will gain access to ${resourceText(acl)} wherever no ACL is left, because of allow.everyone.if.no.acl.found`
+      : change;
     return { action: 'delete', kind: 'acl', name: textOf(acl), changes: [], consequences: [consequence], at: null };
   };
   // A DENY goes last, for the same reason that it is created first.

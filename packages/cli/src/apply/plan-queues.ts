@@ -9,7 +9,8 @@ import { checkLayout, partitionsConsequence, type TopicPlanning } from './plan-t
 import { additionsOf, type Change, type Plan, type Step } from './plan.ts';
 import type { DeclaredQueue } from './queue-format.ts';
 import { chosenOptionsOf, queueValuesOf } from './queue-values.ts';
-import { describeTransfer, queueNameIn } from './topic-owners.ts';
+import type { DeclaredTopic } from './topic-format.ts';
+import { describeTransfer, findDependencies, queueNameIn, topicsOfQueue } from './topic-owners.ts';
 
 export async function planQueues(planning: TopicPlanning, declared: readonly DeclaredQueue[]): Promise<void> {
   if (declared.length === 0) return;
@@ -27,10 +28,13 @@ export async function planQueues(planning: TopicPlanning, declared: readonly Dec
   }
 }
 
-async function planCreation({ plan, cluster }: TopicPlanning, { name, options, at }: DeclaredQueue): Promise<void> {
+async function planCreation({ plan, cluster, topics }: TopicPlanning, { name, options, at }: DeclaredQueue): Promise<void> {
   await createQueue(cluster, name, options, { isDryRun: true });
   const changes = additionsOf(Array.from(queueValuesOf(options), ([key, value]) => [key, String(value)] as const));
-  plan.add({ action: 'create', kind: 'queue', name, changes, consequences: [], at }, () => createQueue(cluster, name, options));
+  const consequences = topicsOfQueue(name)
+    .filter((part) => topics.get(part)?.overrides.has(queueRoleKey) === false)
+    .map((part) => `the existing topic ${part} will become a part of the queue, and will be deleted with it`);
+  plan.add({ action: 'create', kind: 'queue', name, changes, consequences, at }, () => createQueue(cluster, name, options));
 }
 
 /** Compares without a request, because inspecting one queue takes about twenty. Warns of the settings that are kept. */
@@ -100,6 +104,8 @@ function describeSettings(resources: readonly QueueResource[]): Pick<Step, 'chan
       };
       // The job topic and the schedule topic have the same change.
       changes.set(JSON.stringify(change), actual === '' ? { ...change, before: null } : change);
+      if (option === undefined && actual !== '')
+        consequences.add(`${change.key} was set by hand, and will be reset, because an update restores what a queue needs`);
       if (!isUnsafeQueueChange(difference)) continue;
       if (key === 'retention.ms')
         consequences.add(`records of ${resource.name} older than ${change.after} will be permanently deleted`);
@@ -111,12 +117,20 @@ function describeSettings(resources: readonly QueueResource[]): Pick<Step, 'chan
   return { changes: [...changes.values()], consequences: [...consequences] };
 }
 
-export async function pruneQueues(planning: TopicPlanning, isDeclared: (name: string) => boolean): Promise<void> {
+export async function pruneQueues(
+  planning: TopicPlanning,
+  declaredTopics: readonly DeclaredTopic[],
+  isDeclared: (name: string) => boolean,
+): Promise<void> {
   const { plan, cluster, queues } = planning;
+  const dependents = Map.groupBy(findDependencies(planning.topics, declaredTopics), ({ needed }) => needed);
   for (const { name, topics, error } of [...queues.values(), ...(await findRemains(planning))]) {
     if (!plan.mayPrune(name) || isDeclared(name)) continue;
     const transfer = topics.map(describeTransfer).find((one) => one !== null);
-    const reason = error === undefined ? (topics.some(isProtected) ? 'protected' : transfer) : `not readable: ${error.message}`;
+    const parts = topicsOfQueue(name);
+    const user = parts.flatMap((part) => dependents.get(part) ?? []).find((one) => !parts.includes(one.name));
+    const use = user === undefined ? transfer : `needed by topic ${user.name}`;
+    const reason = error === undefined ? (topics.some(isProtected) ? 'protected' : use) : `not readable: ${error.message}`;
     if (reason !== undefined) {
       plan.warnings.push(`queue ${name} is not pruned, because it is ${reason}`);
       continue;

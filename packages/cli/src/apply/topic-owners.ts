@@ -30,16 +30,21 @@ export function describeTransfer({ overrides }: ClusterTopic): string | null {
 /** Returns, for each topic of a feature, a phrase that follows "it is". In doubt, a topic counts as a feature's. */
 export function findFeatureTopics(topics: ClusterTopics, declared: readonly DeclaredTopic[]): Map<string, string> {
   const roles = new Map<string, string>();
-  const catalog = new Map(topics.values().map(({ name, overrides }) => [name, overrides]));
-  const planned = new Map([...catalog, ...declared.map(({ name, configs }) => [name, configs] as const)]);
-  for (const one of [catalog, planned]) {
-    for (const name of one.keys()) for (const needed of topicsNamedBy(name, one)) roles.set(needed, `needed by topic ${name}`);
-  }
+  for (const { name, needed } of findDependencies(topics, declared)) roles.set(needed, `needed by topic ${name}`);
   for (const topic of topics.values()) {
     const role = describeRole(topic, topics);
     if (role !== null) roles.set(topic.name, role);
   }
   return roles;
+}
+
+/** Returns each topic that another one needs, now or once the files are applied. */
+export function findDependencies(topics: ClusterTopics, declared: readonly DeclaredTopic[]): { name: string; needed: string }[] {
+  const catalog = new Map(topics.values().map(({ name, overrides }) => [name, overrides]));
+  const planned = new Map([...catalog, ...declared.map(({ name, configs }) => [name, configs] as const)]);
+  return [catalog, planned].flatMap((one) =>
+    [...one.keys()].flatMap((name) => topicsNamedBy(name, one).map((needed) => ({ name, needed }))),
+  );
 }
 
 function describeRole(topic: ClusterTopic, topics: ClusterTopics): string | null {

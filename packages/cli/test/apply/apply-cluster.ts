@@ -9,9 +9,9 @@ import type { Finished } from '../jackdaw-process.ts';
 
 type Run = (line: string) => Promise<Finished>;
 
-export async function startApplyCluster(t: TestContext) {
+export async function startApplyCluster(t: TestContext, config: Record<string, string> = {}) {
   const [port = 0] = await freePorts(1);
-  const { cluster, admin, anna } = await startClusterWithUser(t, [], { 'schema.registry.port': port });
+  const { cluster, admin, anna } = await startClusterWithUser(t, [], { 'schema.registry.port': port, ...config });
   const write = (name: string, text: string): string => {
     writeFileSync(join(cluster.directory, name), text);
     return join(cluster.directory, name);

@@ -298,3 +298,26 @@ test('a plan for 5,000 topics takes a few requests, and a file can come from sta
   const piped = await jackdaw(['apply', '-f', '-', '-b', cluster.bootstrapServers], { input: topic('piped') });
   assert.match(piped.stdout, /Applied 1 step/, piped.stderr);
 });
+
+test('a step with an effect beyond its own resource says so, or is left out', async (t) => {
+  const { admin } = await startApplyCluster(t, { 'allow.everyone.if.no.acl.found': 'true' });
+  await admin.run(
+    'queue create k.mail',
+    'topic create pay ledger',
+    'topic create pay.retry -c jackdaw.retry.to=pay -c jackdaw.retry.delays=1s -c jackdaw.retry.dead.letter.topic=dlq.k.mail',
+    'group config set k.mail share.auto.offset.reset=latest',
+    'acl allow anna read --topic k.last --topic k.shared',
+  );
+  assert.match(
+    await admin.apply('queues: []', '--prune k. --yes'),
+    /k\.mail is not pruned, because it is needed by topic pay\.retry/,
+  );
+  assert.match(
+    await admin.apply('queues: [{name: ledger}]', '', 2),
+    /! +the existing topic ledger will become a part of the queue/,
+  );
+  assert.match(await admin.apply('queues: [{name: k.mail, attempts: 4}]', '', 2), /! +share\.auto\.offset\.reset .* set by hand/);
+  const plan = await admin.apply('acls: [{principal: bob, allow: read, topic: k.shared}]', '--prune k. --dry-run');
+  assert.match(plan, /! +every user will gain access to topic k\.last /);
+  assert.match(plan, /! +User:anna will lose the permission read on topic k\.shared/);
+});
