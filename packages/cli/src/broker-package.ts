@@ -13,7 +13,9 @@ export async function fromBroker<Name extends keyof BrokerPackage>(name: Name): 
   return (await import('@jackdaw/broker'))[name];
 }
 
-/** Loads only the compression codecs, without the rest of the broker. */
+/** Loads only the compression codecs, without the rest of the broker. Also switches batch checksums to the native CRC. */
 export async function loadCodecs(): Promise<Codecs> {
-  return (await import('@jackdaw/codecs')).nodeCodecs;
+  const { installNodeRsCrc32c, nodeCodecs } = await import('@jackdaw/codecs');
+  installNodeRsCrc32c();
+  return nodeCodecs;
 }

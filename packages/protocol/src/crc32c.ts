@@ -2,8 +2,8 @@
  * CRC-32C (Castagnoli), the checksum of record batches.
  *
  * The default is pure JavaScript, using slicing-by-16 with one flat table (about 1 GB/s). A native implementation can be
- * installed at startup, and is used for inputs long enough to outweigh the call overhead. The broker installs one in
- * `@jackdaw/codecs`; the simulator and clients do not.
+ * installed at startup, and is used for inputs long enough to outweigh the call overhead. The broker and the CLI install
+ * the one in `@jackdaw/codecs`; the simulator and the libraries do not.
  */
 
 /** A native CRC-32C function. It continues from `seed`, and may return a signed or an unsigned 32-bit integer. */
