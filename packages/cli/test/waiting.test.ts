@@ -34,7 +34,7 @@ async function outputOn({ isTTY }: { readonly isTTY: boolean }): Promise<string>
     poll: (timeoutMs: number) => new Promise<[]>((resolve) => void setTimeout(() => resolve([]), timeoutMs)),
   };
   const limits = { maxMessages: Infinity, timeoutMs: 1_500, ends: new Map([['t-0', 1]]) };
-  const printer = { write: () => new Uint8Array(), matches: () => true };
+  const printer = { write: () => [], matches: () => true };
   const whenWaiting = waitingText({ group: undefined, isFromEnd: true });
   await printRecords(context, {
     source: { ...source, partitions: [{ topic: 't', partition: 0 }] },

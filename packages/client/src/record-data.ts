@@ -3,6 +3,7 @@
  */
 import type { ConsumedRecord } from './records.ts';
 
+/** Fields that the record lacks are undefined, so `JSON.stringify` leaves them out. */
 export function recordData(record: ConsumedRecord): object {
   return {
     topic: record.topic,
@@ -13,8 +14,8 @@ export function recordData(record: ConsumedRecord): object {
     leaderEpoch: record.leaderEpoch,
     key: bytesData(record.key),
     value: bytesData(record.value),
-    ...(record.deliveryCount === undefined ? {} : { deliveryCount: record.deliveryCount }),
-    ...(record.status !== undefined && { status: record.status }),
+    deliveryCount: record.deliveryCount,
+    status: record.status,
     headers: record.headers.map(({ key, value }) => ({ key, value: bytesData(value) })),
   };
 }

@@ -186,7 +186,7 @@ function partitionNumbers(given: readonly string[] | undefined): number[] | unde
 function csvFormat({ out }: Context): { readonly header: string; readonly write: RecordWriter } {
   if (out.format === 'json' || out.format === 'ndjson')
     throw new UsageError(`--format csv cannot be combined with --output ${out.format}`, 'remove one of them');
-  return { header: csvHeader, write: (record) => Buffer.from(csvRowOf(record)) };
+  return { header: csvHeader, write: (record) => [csvRowOf(record)] };
 }
 
 interface WriterChoice {

@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { partitionKey, type ConsumedRecord } from '@jackdaw/client';
 import type { Context } from '../command.ts';
-import type { RecordWriter } from '../output/record-format.ts';
+import { RecordPrinter, type EndOffsets, type PrinterSetup } from './record-printer.ts';
 import type { RecordSource } from './record-source.ts';
 
 export interface Printing {
@@ -16,16 +16,12 @@ export interface Printing {
   /** Returns warnings about why no records arrive. It is called once in each idle period. */
   readonly explainIdle?: (() => Promise<readonly string[]>) | undefined;
   readonly source: RecordSource;
-  readonly printer: {
-    readonly write: RecordWriter;
-    /** Called once for each record within the limits. */
-    readonly matches: (record: ConsumedRecord) => boolean;
-  };
+  readonly printer: Pick<PrinterSetup, 'write' | 'matches'>;
   readonly limits: {
     readonly maxMessages: number;
     readonly timeoutMs: number;
     /** With --exit, each partition's end offset when the command started. */
-    readonly ends: ReadonlyMap<string, number> | undefined;
+    readonly ends: EndOffsets;
     /** With a time range that ends in the future, the ends are looked up once that time has come. */
     readonly laterEnds?: { readonly atMs: number; readonly find: () => Promise<ReadonlyMap<string, number>> } | undefined;
   };
@@ -41,14 +37,27 @@ const waitingMs = 1_000;
 const explainedIdleMs = 5_000;
 const maxExplainMs = 1_000;
 
+/** The size of a write. It is a little less than a pipe holds, so that a write to a fast reader completes at once. */
+const writeBytes = 56 * 1024;
+/** A group's writes are smaller, because it reads the records of an interrupted write again. */
+const groupWriteBytes = 4 * 1024;
+
 /** Prints records from the source and returns how many were printed. */
 export async function printRecords(context: Context, printing: Printing): Promise<number> {
-  const { source, printer, limits, whenWaiting, explainIdle } = printing;
+  const { source, limits, whenWaiting, explainIdle } = printing;
   const { out, outputClosed } = context;
   const end = AbortSignal.any([context.signal, outputClosed]);
   let { ends } = limits;
-  let count = 0;
-  let handled: ConsumedRecord[] = [];
+  const printer = new RecordPrinter({
+    ...printing.printer,
+    out,
+    maxMessages: limits.maxMessages,
+    // On a terminal, each record is written alone, so that a warning appears next to the record that it is about.
+    writeBytes: out.isTerminal ? 1 : source.partitions.length === 0 ? groupWriteBytes : writeBytes,
+    mustPrintAll: source.mustPrintAll === true,
+    signal: end,
+  });
+  let printed: readonly ConsumedRecord[] = [];
   let lastRecordMs = performance.now();
   // Show the waiting message only on a terminal, to keep it out of script output.
   let hasReportedWaiting = out.stderr.isTTY !== true;
@@ -56,12 +65,12 @@ export async function printRecords(context: Context, printing: Printing): Promis
   const onEnd = (): void => source.interrupt();
   end.addEventListener('abort', onEnd, { once: true });
   try {
-    while (!end.aborted && count < limits.maxMessages && !finishPartitions(source, ends)) {
+    while (!end.aborted && printer.printedCount < limits.maxMessages && !finishPartitions(source, ends)) {
       if (ends === undefined && limits.laterEnds !== undefined && Date.now() >= limits.laterEnds.atMs) {
         ends = await limits.laterEnds.find();
         continue;
       }
-      handled = [];
+      printed = [];
       const records = await source.poll(Math.min(pollMs, limits.timeoutMs));
       if (!hasReportedWaiting && performance.now() - lastRecordMs >= waitingMs && records.length === 0) {
         hasReportedWaiting = true;
@@ -76,34 +85,20 @@ export async function printRecords(context: Context, printing: Printing): Promis
         for (const warning of await Promise.race([warnings, timeout])) out.warn(warning);
       }
       if (idleMs >= limits.timeoutMs) break;
-      for (const record of records) {
-        if (count >= limits.maxMessages || end.aborted) return count;
-        if (!isPastEnd(record, ends) && printer.matches(record)) {
-          out.raw(printer.write(record));
-          if (out.isPending) await out.flush(end);
-          // Stop if the output is still unwritten or has failed, without waiting for the `end` signal. stdout reports an error
-          // only on the next tick, and another poll before then would acknowledge the unprinted records.
-          if (out.isPending || out.failure !== undefined) return count;
-          count++;
-        } else if (source.mustPrintAll === true) throw new Error('a record of a share group cannot be skipped');
-        handled.push(record);
-      }
+      printed = records;
+      if (!(await printer.print(records, ends))) break;
       // The idle time starts after the records are printed, so that a slow reader does not cause a timeout.
       if (records.length > 0) lastRecordMs = performance.now();
     }
-    return count;
+    return printer.printedCount;
   } finally {
     end.removeEventListener('abort', onEnd);
-    await source.close({ handled, isOutputWhole: out.failure === undefined });
+    await source.close({ handled: printed.slice(0, printer.handledCount), isOutputWhole: out.failure === undefined });
   }
 }
 
-function isPastEnd({ topic, partition, offset }: ConsumedRecord, ends: Printing['limits']['ends']): boolean {
-  return offset >= (ends?.get(partitionKey(topic, partition)) ?? Infinity);
-}
-
 /** Stops fetching the partitions that have reached their end offsets. Returns true if all have. */
-function finishPartitions(source: RecordSource, ends: Printing['limits']['ends']): boolean {
+function finishPartitions(source: RecordSource, ends: EndOffsets): boolean {
   if (ends === undefined) return false;
   const finished = source.partitions.filter(
     (one) => (source.position(one) ?? -1) >= (ends.get(partitionKey(one.topic, one.partition)) ?? Infinity),

@@ -8,20 +8,35 @@ import { unescapeText } from '../input/record-reader.ts';
 import { UsageError } from '../failure.ts';
 import { escapeControlsInLines } from './table.ts';
 
-export type RecordWriter = (record: ConsumedRecord) => Uint8Array;
+/** Text or bytes to print. */
+export type Piece = string | Uint8Array;
+
+/** Returns a record's output in pieces, so that those of many records can be {@link joined} with a single copy. */
+export type RecordWriter = (record: ConsumedRecord) => readonly Piece[];
 
 /** Renders one placeholder or literal of a format. */
-type Part = (record: ConsumedRecord) => string | Uint8Array;
+type Part = (record: ConsumedRecord) => Piece;
 
 /**
  * Compiles a format: %t topic, %p partition, %o offset, %k key, %v or %s value, %T timestamp, %h headers, %K and %V key and
  * value sizes, %e leader epoch, %% a percent sign.
  */
 export function formatWriter(format: string): RecordWriter {
-  const pieces = unescapeText(format).split(/(%.)/s);
-  const parts = pieces.map((piece): Part => (piece.startsWith('%') ? placeholder(piece) : () => piece));
-  const ending = unescapeText(format).endsWith('\n') ? '' : '\n';
-  return (record) => joined([...parts.map((part) => part(record)), ending]);
+  const template = unescapeText(format);
+  const parts = template
+    .split(/(%.)/s)
+    .filter((token) => token !== '')
+    .map((token) => (token.startsWith('%') ? placeholder(token) : literal(token)));
+  return partsWriter(template.endsWith('\n') ? parts : [...parts, literal('\n')]);
+}
+
+function partsWriter(parts: readonly Part[]): RecordWriter {
+  return (record) => parts.map((part) => part(record));
+}
+
+function literal(text: string): Part {
+  const bytes = Buffer.from(text);
+  return () => bytes;
 }
 
 function placeholder(name: string): Part {
@@ -64,8 +79,8 @@ export type Deserializers = Readonly<Partial<Record<'key' | 'value' | 'headers',
 export function kafkaWriter(properties: ReadonlyMap<string, string>, deserializers: Deserializers = {}): RecordWriter {
   const isOn = (name: string, fallback = false): boolean =>
     (properties.get(name) ?? String(fallback)).trim().toLowerCase() === 'true';
-  const separator = Buffer.from(properties.get('key.separator') ?? '\t');
-  const lineSeparator = Buffer.from(properties.get('line.separator') ?? '\n');
+  const separator = literal(properties.get('key.separator') ?? '\t');
+  const lineSeparator = literal(properties.get('line.separator') ?? '\n');
   const headersSeparator = properties.get('headers.separator') ?? ',';
   const nullText = properties.get('null.literal') ?? 'null';
   const shown = (field: keyof Deserializers, data: Uint8Array | null): string | Uint8Array =>
@@ -83,8 +98,7 @@ export function kafkaWriter(properties: ReadonlyMap<string, string>, deserialize
   }
   if (isOn('print.key')) parts.push((record) => shown('key', record.key));
   if (isOn('print.value', true)) parts.push((record) => shown('value', record.value));
-  return (record) =>
-    joined([...parts.flatMap((part, i) => (i === 0 ? [part(record)] : [separator, part(record)])), lineSeparator]);
+  return partsWriter([...parts.flatMap((part, i) => (i === 0 ? [part] : [separator, part])), lineSeparator]);
 }
 
 /**
@@ -93,21 +107,22 @@ export function kafkaWriter(properties: ReadonlyMap<string, string>, deserialize
  */
 export function jsonWriter(isJson: (data: Uint8Array | null) => boolean = () => false): RecordWriter {
   return (record) => {
-    const fields = Object.entries(recordData(record)).map(([name, value]) => {
-      const data = name === 'key' || name === 'value' ? record[name] : null;
-      return `${JSON.stringify(name)}:${isJson(data) ? String(data) : JSON.stringify(value)}`;
-    });
+    if (!isJson(record.key) && !isJson(record.value)) return [JSON.stringify(recordData(record)), newline];
+    const decoded = (['key', 'value'] as const).filter((name) => isJson(record[name]));
+    const fields = Object.entries(recordData(record))
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => `"${name}":${decoded.some((one) => one === name) ? String(value) : JSON.stringify(value)}`);
     // List the fields that were decoded with a schema. A decoded string looks like plain text, so without this list `produce -f
     // json` would write it back as different bytes.
-    const decoded = (['key', 'value'] as const).filter((name) => isJson(record[name]));
-    if (decoded.length > 0) fields.push(`"decoded":${JSON.stringify(decoded)}`);
-    return Buffer.from(`{${fields.join(',')}}\n`);
+    return [`{${fields.join(',')},"decoded":${JSON.stringify(decoded)}}\n`];
   };
 }
 
+const newline = Buffer.from('\n');
+
 /** Wraps a writer for a terminal, which a record must not be able to control. */
 export function terminalWriter(write: RecordWriter): RecordWriter {
-  return (record) => Buffer.from(escapeControlsInLines(Buffer.from(write(record)).toString()));
+  return (record) => [escapeControlsInLines(joined(write(record)).toString())];
 }
 
 interface HeaderMarks {
@@ -120,6 +135,20 @@ function headersText(headers: ConsumedRecord['headers'], { equals, separator, sh
   return joined(headers.flatMap(({ key, value }, i) => [i === 0 ? '' : separator, key, equals, show(value)]));
 }
 
-function joined(parts: readonly (string | Uint8Array)[]): Uint8Array {
-  return Buffer.concat(parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part)));
+/** Concatenates the pieces, with text in UTF-8. */
+export function joined(pieces: readonly Piece[]): Buffer {
+  let sizeBytes = 0;
+  for (const piece of pieces) sizeBytes += typeof piece === 'string' ? Buffer.byteLength(piece) : piece.length;
+  const bytes = Buffer.allocUnsafe(sizeBytes);
+  let position = 0;
+  for (const piece of pieces) {
+    if (typeof piece === 'string') position += bytes.write(piece, position);
+    // Most separators are one byte, for which `set` is slow.
+    else if (piece.length === 1) bytes[position++] = piece[0] as number;
+    else {
+      bytes.set(piece, position);
+      position += piece.length;
+    }
+  }
+  return bytes;
 }

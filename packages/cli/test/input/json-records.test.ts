@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConsumedRecord } from '@jackdaw/client';
 import { jsonRecordParser } from '../../src/input/json-records.ts';
-import { formatWriter, jsonWriter, terminalWriter } from '../../src/output/record-format.ts';
+import { formatWriter, joined, jsonWriter, terminalWriter } from '../../src/output/record-format.ts';
 
 const source = { topic: 'orders', offset: 9, timestampType: 'CreateTime', leaderEpoch: 1 };
 const content = {
@@ -20,14 +20,14 @@ const content = {
 const record = { ...source, ...content } as unknown as ConsumedRecord;
 
 test('an exported record is read back unchanged', () => {
-  assert.deepEqual(jsonRecordParser(3)(jsonWriter()(record)), content);
-  assert.equal(jsonRecordParser(null)(jsonWriter()(record)).partition, undefined);
-  assert.throws(() => jsonRecordParser(2)(jsonWriter()(record)), /partition 2, but the topic has 2 partition/);
+  assert.deepEqual(jsonRecordParser(3)(joined(jsonWriter()(record))), content);
+  assert.equal(jsonRecordParser(null)(joined(jsonWriter()(record))).partition, undefined);
+  assert.throws(() => jsonRecordParser(2)(joined(jsonWriter()(record))), /partition 2, but the topic has 2 partition/);
 });
 
 test('a line that would not give the original bytes is rejected', () => {
   const decoded = jsonWriter((data) => data !== null)({ ...record, key: null, value: Buffer.from('"text"') });
-  assert.throws(() => jsonRecordParser(3)(decoded), /decoded with its schema/);
+  assert.throws(() => jsonRecordParser(3)(joined(decoded)), /decoded with its schema/);
   const cases: [string, RegExp][] = [
     ['hello', /not valid JSON/],
     ['[]', /not a JSON object/],
@@ -59,5 +59,5 @@ test('a timestamp can be ISO 8601, digits in quotes, or null', () => {
 
 test('a record cannot control the terminal', () => {
   const printed = terminalWriter(formatWriter('%v'))({ ...record, value: Buffer.from('a\u001b[2J\u009b\rb\tc\r\nd') });
-  assert.equal(Buffer.from(printed).toString(), 'a\\x1b[2J\\x9b\\x0db\tc\r\nd\n');
+  assert.equal(joined(printed).toString(), 'a\\x1b[2J\\x9b\\x0db\tc\r\nd\n');
 });

@@ -6,7 +6,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { test } from 'node:test';
 import { eachLine, withoutByteOrderMark } from '../../src/input/lines.ts';
 import { lineParser } from '../../src/input/record-reader.ts';
-import { formatWriter, jsonWriter, kafkaWriter } from '../../src/output/record-format.ts';
+import { formatWriter, joined, jsonWriter, kafkaWriter } from '../../src/output/record-format.ts';
 
 const never = new AbortController().signal;
 
@@ -75,8 +75,8 @@ test('non-UTF-8 bytes are preserved by line parsing and record formatting', () =
   const place = { topic: 't', partition: 0, offset: 0, timestamp: 0, timestampType: 'CreateTime', leaderEpoch: 0 } as const;
   const record = { ...place, key, value, headers: [{ key: 'h', value: bytes }] };
   const latin1 = bytes.toString('latin1');
-  assert.equal(Buffer.from(kafkaWriter(new Map([['print.key', 'true']]))(record)).toString('latin1'), `${latin1}\t${latin1}\n`);
-  assert.equal(Buffer.from(formatWriter('%k %v %h')(record)).toString('latin1'), `${latin1} ${latin1} h=${latin1}\n`);
+  assert.equal(joined(kafkaWriter(new Map([['print.key', 'true']]))(record)).toString('latin1'), `${latin1}\t${latin1}\n`);
+  assert.equal(joined(formatWriter('%k %v %h')(record)).toString('latin1'), `${latin1} ${latin1} h=${latin1}\n`);
   const marked = { ...record, value: Buffer.from('\ufeffa') };
-  assert.equal((JSON.parse(Buffer.from(jsonWriter()(marked)).toString()) as { value: string }).value, '\ufeffa');
+  assert.equal((JSON.parse(joined(jsonWriter()(marked)).toString()) as { value: string }).value, '\ufeffa');
 });

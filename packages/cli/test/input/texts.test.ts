@@ -12,7 +12,7 @@ import { lineParser, parseHeader, type LineFormat } from '../../src/input/record
 import { securityOptions } from '../../src/input/security.ts';
 import { parseOffsetRange } from '../../src/input/start-offset.ts';
 import { nearestName } from '../../src/input/suggest.ts';
-import { formatWriter, jsonWriter, kafkaWriter } from '../../src/output/record-format.ts';
+import { formatWriter, joined, jsonWriter, kafkaWriter, type Piece } from '../../src/output/record-format.ts';
 import { readPlanFile } from '../../src/offset-plan.ts';
 
 test('properties are parsed with the rules of Java', () => {
@@ -82,7 +82,7 @@ const record = {
 const recordJson = { ...record, key: 'k', headers: [{ key: 'h', value: 'x' }] };
 
 test('records are formatted with a template, as JSON, and like the console consumer', () => {
-  const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
+  const textOf = (pieces: readonly Piece[]): string => joined(pieces).toString();
   assert.equal(textOf(formatWriter('%t[%p]@%o %k=%v %h %%')(record)), 't[1]@42 k={"n":5} h=x %\n');
   assert.throws(() => formatWriter('%q'), /unknown placeholder %q/);
   assert.deepEqual(JSON.parse(textOf(jsonWriter()({ ...record, value: Buffer.from([0xff]) }))), {

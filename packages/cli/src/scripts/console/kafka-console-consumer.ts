@@ -136,7 +136,7 @@ function writerOf(args: ScriptArgs, context: Context): RecordWriter {
         throw new CommandError('DESERIALIZATION', describeProblem(record, error), { hint });
       }
       context.out.warn(`${describeProblem(record, error)}; skipping it`);
-      return new Uint8Array(0);
+      return [];
     }
   };
 }
