@@ -26,6 +26,11 @@ export interface ConsumerOptions {
   readonly onOffsetOutOfRange?: (partition: TopicPartition, offset: number) => void;
   /** The maximum number of records that one `poll` returns. Default 500. */
   readonly maxPollRecords?: number;
+  /**
+   * Fetches more of a backlog while `poll` is still returning the previous response, which doubles the memory for responses.
+   * Cannot be combined with `decode`. Default false.
+   */
+  readonly readsAhead?: boolean;
   /** The consumer's rack or zone. If the brokers allow it, the consumer fetches from a replica in that rack (KIP-392). */
   readonly rack?: string;
   /**

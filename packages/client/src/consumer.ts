@@ -3,8 +3,11 @@
  * sessions.
  *
  * A partition is fetched again only after `poll` has returned its buffered records, so memory is bounded by one response per
- * broker. Leader and epoch errors trigger a metadata refresh, and an out-of-range offset follows `autoOffsetReset`. With a
- * rack, the leader may redirect the consumer to a nearby replica; after an error there it returns to the leader.
+ * broker. With `readsAhead` it is bounded by two. The second is handled only once the first has been returned, so positions and
+ * errors are the same as without it.
+ *
+ * Leader and epoch errors trigger a metadata refresh, and an out-of-range offset follows `autoOffsetReset`. With a rack, the
+ * leader may redirect the consumer to a nearby replica; after an error there it returns to the leader.
  */
 import { asError, pushAll } from '@jackdaw/base';
 import {
@@ -34,6 +37,10 @@ interface PartitionState extends TopicPartition {
   buffered: ConsumedRecord[];
   /** How many of the buffered records `poll` has returned. */
   returnedCount: number;
+  /** A response that arrived while records were still buffered, and the broker that sent it. */
+  nextResponse: { readonly part: FetchPart; readonly nodeId: number } | null;
+  /** The offset up to which the last fetch could have read, at this consumer's isolation level. Infinity before the first. */
+  readableEnd: number;
   isFetching: boolean;
   isPaused: boolean;
   /** The high watermark from the last fetch, or -1 before the first. */
@@ -83,11 +90,13 @@ export class Consumer {
       maxBytes: options.maxBytes ?? 50 * 1024 * 1024,
       maxPartitionBytes: options.maxPartitionBytes ?? 1024 * 1024,
       maxPollRecords: options.maxPollRecords ?? 500,
+      readsAhead: options.readsAhead ?? false,
       rack: options.rack ?? '',
       onOffsetOutOfRange: options.onOffsetOutOfRange ?? (() => undefined),
     };
     this.#autoOffsetReset = options.autoOffsetReset;
     this.#decode = options.decode;
+    if (this.#options.readsAhead && this.#decode !== undefined) throw new RangeError('readsAhead cannot be combined with decode');
   }
 
   /** Replaces the assignment and discards all buffered records. */
@@ -146,6 +155,7 @@ export class Consumer {
     const deadlineMs = this.#platform.clock.monotonicMs() + timeoutMs;
     for (;;) {
       if (this.#isClosed) return [];
+      if (this.#options.readsAhead) this.#handleNextResponses();
       if (this.#failure !== undefined) {
         const failure = this.#failure;
         this.#failure = undefined;
@@ -178,10 +188,23 @@ export class Consumer {
     return state;
   }
 
+  #handleNextResponses(): void {
+    for (const state of this.#partitions.values()) {
+      if (state.nextResponse === null || hasBuffered(state)) continue;
+      const { part, nodeId } = state.nextResponse;
+      state.nextResponse = null;
+      try {
+        void this.#onFetched(state, part, nodeId);
+      } catch (error) {
+        this.#onFailure(error);
+      }
+    }
+  }
+
   #takeBuffered(): ConsumedRecord[] {
     const taken: ConsumedRecord[] = [];
     for (const [key, state] of this.#partitions) {
-      if (state.isPaused || state.returnedCount >= state.buffered.length) continue;
+      if (state.isPaused || !hasBuffered(state)) continue;
       const records = state.buffered.slice(
         state.returnedCount,
         state.returnedCount + this.#options.maxPollRecords - taken.length,
@@ -198,8 +221,9 @@ export class Consumer {
 
   /** Starts resolving unknown positions and leaders, and sends a fetch to every broker that has none in flight. */
   #startWork(): void {
-    const fetchable = [...this.#partitions.values()].filter(
-      (state) => !state.isPaused && !state.isFetching && state.returnedCount >= state.buffered.length,
+    const active = [...this.#partitions.values()].filter((state) => !state.isPaused && !state.isFetching);
+    const fetchable = active.filter(
+      (state) => state.nextResponse === null && (!hasBuffered(state) || (this.#options.readsAhead && hasBacklog(state))),
     );
     const unknown = fetchable.filter((state) => state.start !== undefined);
     if (unknown.length > 0) this.#runInBackground(() => this.#resolveStarts(unknown));
@@ -212,7 +236,13 @@ export class Consumer {
       else if (!this.#busyNodes.has(source)) byLeader.set(source, [...(byLeader.get(source) ?? []), state]);
     }
     if (lacksLeader) this.#runInBackground(() => this.#refreshMetadata());
-    for (const [leader, states] of byLeader) void this.#fetch(leader, states);
+    // A broker takes one fetch at a time. While partitions hold its last response, wait until they can join the next fetch,
+    // unless another partition has run out of records in the middle of its backlog.
+    const holding = new Set(active.map((state) => state.nextResponse?.nodeId));
+    for (const [leader, states] of byLeader) {
+      if (holding.has(leader) && !states.some((state) => !hasBuffered(state) && hasBacklog(state))) continue;
+      void this.#fetch(leader, states);
+    }
   }
 
   /** Returns the broker to fetch from: the preferred read replica if there is one, otherwise the leader. */
@@ -295,7 +325,7 @@ export class Consumer {
       const { draft, names, hasTopicIds } = this.#toRequest(states);
       const timeoutMs = this.#options.maxWaitMs + this.#cluster.options.requestTimeoutMs;
       const limit = hasTopicIds ? {} : { maxVersion: 12 };
-      const asked = { leader, states: new Set(states) };
+      const requested = new Set(states);
       const hasMoved = (): boolean => states.every((state) => (this.#leaderOf(state) ?? leader) !== leader);
       const watch = { maxWaitMs: this.#options.maxWaitMs, topics: [...new Set(states.map(({ topic }) => topic))], hasMoved };
       const callOptions = { lane: this.#lane, timeoutMs, watch, ...limit };
@@ -305,7 +335,14 @@ export class Consumer {
       for (const topic of response.responses) {
         const name = topic.topic === '' ? names.get(topic.topicId) : topic.topic;
         for (const part of topic.partitions) {
-          const decoding = name === undefined ? null : this.#onFetched(name, part, asked);
+          const state = name === undefined ? undefined : this.#partitions.get(partitionKey(name, part.partitionIndex));
+          // A seek or a new assignment replaced the state while the fetch was in flight, so the response is stale.
+          if (state === undefined || !requested.has(state)) continue;
+          if (hasBuffered(state)) {
+            state.nextResponse = { part, nodeId: leader };
+            continue;
+          }
+          const decoding = this.#onFetched(state, part, leader);
           if (decoding !== null) await decoding;
         }
       }
@@ -341,18 +378,12 @@ export class Consumer {
   }
 
   /** Handles one partition of a fetch response. Returns a promise only if a custom decoder is in use. */
-  #onFetched(
-    topic: string,
-    part: FetchPart,
-    asked: { leader: number; states: ReadonlySet<PartitionState> },
-  ): Promise<void> | null {
-    const state = this.#partitions.get(partitionKey(topic, part.partitionIndex));
-    // A seek or a new assignment replaced the state while the fetch was in flight, so the response is stale.
-    if (state === undefined || !asked.states.has(state)) return null;
+  #onFetched(state: PartitionState, part: FetchPart, nodeId: number): Promise<void> | null {
+    const { topic } = state;
     if (part.errorCode !== 0 && this.#returnToLeader(state)) return null;
     if (part.errorCode !== 0) {
       this.#cluster.learnLeader(topic, part.partitionIndex, part.currentLeader);
-      this.#onPartitionError(state, part.errorCode, asked.leader);
+      this.#onPartitionError(state, part.errorCode, nodeId);
       return null;
     }
     if (part.preferredReadReplica >= 0) {
@@ -364,6 +395,7 @@ export class Consumer {
     state.isAtOpenTransaction =
       part.lastStableOffset >= 0 && part.lastStableOffset <= state.fetchOffset && state.fetchOffset < part.highWatermark;
     const aborted = this.#options.isolationLevel === 'read_committed' ? (part.abortedTransactions ?? []) : null;
+    state.readableEnd = aborted === null ? part.highWatermark : part.lastStableOffset;
     const bytes = part.records ?? new Uint8Array(0);
     const { partition, fetchOffset: fromOffset } = state;
     const fetched = { topic, partition, bytes, fromOffset, aborted };
@@ -426,12 +458,23 @@ function newState({ topic, partition }: TopicPartition, start: StartPosition): P
     fetchOffset: 0,
     buffered: [],
     returnedCount: 0,
+    nextResponse: null,
+    readableEnd: Infinity,
     isFetching: false,
     isPaused: false,
     highWatermark: -1,
     preferredReplica: null,
     leaderOnlyUntilMs: 0,
   };
+}
+
+function hasBuffered(state: PartitionState): boolean {
+  return state.returnedCount < state.buffered.length;
+}
+
+/** Whether the broker has more records, and would therefore respond to a fetch at once. */
+function hasBacklog(state: PartitionState): boolean {
+  return state.fetchOffset < state.readableEnd;
 }
 
 function takeRecords(state: PartitionState, { records, nextOffset }: FetchedRecords): void {

@@ -37,7 +37,7 @@ export async function openLatest(options: SourceOptions, { decoder, filter, sign
   const ranges = latest.ranges.map((range) =>
     printed.has(partitionKey(range.topic, range.partition)) ? range : { ...range, from: 0, to: 0, count: 0 },
   );
-  const consumer = new Consumer(cluster, { isolationLevel: 'read_committed' });
+  const consumer = new Consumer(cluster, { isolationLevel: 'read_committed', readsAhead: true });
   consumer.assign(ranges.map(({ topic, partition, from }) => ({ topic, partition, start: from })));
   const { splitKeyCount, keylessCount } = latest;
   const warnings = [

@@ -73,7 +73,7 @@ export function resetWithWarning(
 export async function openPartitions(options: SourceOptions): Promise<RecordSource> {
   const { cluster, range, isolationLevel, warn } = options;
   const all = await selectedPartitions(options);
-  const consumer = new Consumer(cluster, { isolationLevel, ...resetWithWarning('earliest', warn) });
+  const consumer = new Consumer(cluster, { isolationLevel, readsAhead: true, ...resetWithWarning('earliest', warn) });
   const { assignments, warnings } = await startsOf({ cluster, isolationLevel }, all, range);
   consumer.assign(assignments);
   return assignedSource(consumer, warnings);
@@ -132,7 +132,7 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
 export function groupSource(cluster: Cluster, options: GroupConsumerOptions, warnings: readonly string[]): RecordSource {
   /** The first offset per partition returned since the last commit. */
   const handedOut = new Map<string, FirstOffset>();
-  const consumer = new GroupConsumer(cluster, { ...options, onCommitted: () => handedOut.clear() });
+  const consumer = new GroupConsumer(cluster, { ...options, readsAhead: true, onCommitted: () => handedOut.clear() });
   let lastPolled: ConsumedRecord[] = [];
   const close = async ({ handled, isOutputWhole }: SourceEnd): Promise<void> => {
     const done = new Set(handled);

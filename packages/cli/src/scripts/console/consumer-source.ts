@@ -40,7 +40,7 @@ export function chooseSource(args: ScriptArgs, config: ClientConfig, warn: (text
   const start = startOf(args);
   return async (cluster) => {
     const warnings = await checkTopic(cluster, topic, partition, autoCreate);
-    const consumer = new Consumer(cluster, options);
+    const consumer = new Consumer(cluster, { ...options, readsAhead: true });
     consumer.assign([{ topic, partition, start }]);
     return assignedSource(consumer, warnings);
   };
