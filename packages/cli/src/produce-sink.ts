@@ -6,7 +6,7 @@ import {
   ScheduleRouter,
   TransactionalProducer,
   type Cluster,
-  type Delivery,
+  type DeliveryListener,
   type ProducerOptions,
   type ProducerRecord,
 } from '@jackdaw/client';
@@ -14,7 +14,7 @@ import { UsageError } from './failure.ts';
 
 export interface ProduceSink {
   readonly isTransactional: boolean;
-  send(record: ProducerRecord): Promise<Delivery>;
+  dispatch(record: ProducerRecord, listener: DeliveryListener): void;
   /**
    * Closes the producer. A transaction is committed if `isWhole`, meaning that all records were sent without error, and aborted
    * otherwise.
@@ -32,7 +32,7 @@ export async function openSink(
     const router = new ScheduleRouter(cluster, producer);
     return {
       isTransactional: false,
-      send: (record) => router.send(record),
+      dispatch: (record, listener) => router.dispatch(record, listener),
       finish: () => router.flush().then(() => producer.close()),
     };
   }
@@ -43,7 +43,7 @@ export async function openSink(
   producer.begin();
   return {
     isTransactional: true,
-    send: (record) => router.send(record),
+    dispatch: (record, listener) => router.dispatch(record, listener),
     finish: async (isWhole) => {
       try {
         await router.flush();

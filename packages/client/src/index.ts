@@ -79,6 +79,7 @@ export {
   partitionKey,
   type ConsumedRecord,
   type Delivery,
+  type DeliveryListener,
   type ProducerRecord,
   type RecordHeader,
   type TopicPartition,

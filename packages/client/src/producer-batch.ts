@@ -7,7 +7,7 @@
 import { assert } from '@jackdaw/base';
 import { codecIdOf, encodeBatch, incrementSequence, type Codecs } from '@jackdaw/protocol';
 import type { CompressionName } from './producer-options.ts';
-import { partitionKey, type Delivery, type ProducerRecord } from './records.ts';
+import { partitionKey, type DeliveryListener, type ProducerRecord } from './records.ts';
 
 /** An upper bound on a record's size excluding its key, value and headers. */
 const recordOverheadBytes = 24;
@@ -17,11 +17,10 @@ const maxPipelinedPauseMs = 60_000;
 export interface PendingRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
-  readonly headers: { readonly key: string; readonly value: Uint8Array | null }[];
+  readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
   readonly timestamp: number;
   readonly sizeBytes: number;
-  readonly resolve: (delivery: Delivery) => void;
-  readonly reject: (error: Error) => void;
+  readonly listener: DeliveryListener;
 }
 
 /** The producer id and epoch from InitProducerId. Both are -1 for a non-idempotent producer. */
@@ -101,12 +100,12 @@ export class ProducerBatch {
     const { topic, partition } = this.queue;
     this.records.forEach((record, i) => {
       const offset = baseOffset < 0 ? -1 : baseOffset + i;
-      record.resolve({ topic, partition, offset, timestamp: logAppendTimeMs >= 0 ? logAppendTimeMs : record.timestamp });
+      record.listener.resolve({ topic, partition, offset, timestamp: logAppendTimeMs >= 0 ? logAppendTimeMs : record.timestamp });
     });
   }
 
   fail(error: Error): void {
-    for (const record of this.records) record.reject(error);
+    for (const record of this.records) record.listener.reject(error);
   }
 }
 
@@ -211,18 +210,17 @@ export class PartitionQueue {
   }
 }
 
-/** Converts a record's strings to bytes, estimates its size, and attaches its promise callbacks. */
-export function toPending(
-  record: ProducerRecord,
-  nowMs: number,
-  { resolve, reject }: Pick<PendingRecord, 'resolve' | 'reject'>,
-): PendingRecord {
+const noHeaders: PendingRecord['headers'] = [];
+
+/** Converts a record's strings to bytes, and estimates its size. */
+export function toPending(record: ProducerRecord, nowMs: number, listener: DeliveryListener): PendingRecord {
   const key = toBytes(record.key);
   const value = toBytes(record.value);
-  const headers = (record.headers ?? []).map((header) => ({ key: header.key, value: toBytes(header.value) }));
-  const headerBytes = headers.reduce((sum, header) => sum + header.key.length * 3 + (header.value?.length ?? 0) + 6, 0);
-  const sizeBytes = recordOverheadBytes + (key?.length ?? 0) + (value?.length ?? 0) + headerBytes;
-  return { key, value, headers, timestamp: record.timestamp ?? nowMs, sizeBytes, resolve, reject };
+  const given = record.headers ?? noHeaders;
+  const headers = given.length === 0 ? noHeaders : given.map((header) => ({ key: header.key, value: toBytes(header.value) }));
+  let sizeBytes = recordOverheadBytes + (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) sizeBytes += header.key.length * 3 + (header.value?.length ?? 0) + 6;
+  return { key, value, headers, timestamp: record.timestamp ?? nowMs, sizeBytes, listener };
 }
 
 export function toBytes(data: Uint8Array | string | null | undefined): Uint8Array | null {

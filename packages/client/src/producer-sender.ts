@@ -419,7 +419,7 @@ export class ProducerSender {
     const rest = records.filter((record, index) => {
       if (records.length > 1 && !messages.has(index)) return true;
       this.#setup.onReleased(record.sizeBytes);
-      record.reject(new KafkaError(error.code, messages.get(index) ?? error.message));
+      record.listener.reject(new KafkaError(error.code, messages.get(index) ?? error.message));
       return false;
     });
     const half = rest.length < records.length ? rest.length : rest.length >> 1;

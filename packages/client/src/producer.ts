@@ -4,6 +4,7 @@
  * `send` returns a promise that resolves when the record is acknowledged. Records for one partition keep the order of the
  * `send` calls. Once `bufferBytes` are buffered, `send` waits for space.
  */
+import { asError } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
 import { KafkaError } from './errors.ts';
@@ -11,17 +12,10 @@ import { keyPartitioners, type PartitionerName } from './key-partitioners.ts';
 import type { TopicMetadata } from './metadata.ts';
 import { MissingTopics } from './missing-topics.ts';
 import type { ClientPlatform } from './platform.ts';
-import {
-  PartitionQueue,
-  ProducerBatch,
-  toBytes,
-  toPending,
-  type PendingRecord,
-  type ProducerIdentity,
-} from './producer-batch.ts';
+import { PartitionQueue, ProducerBatch, toPending, type PendingRecord, type ProducerIdentity } from './producer-batch.ts';
 import type { ProducerOptions } from './producer-options.ts';
 import { ProducerSender, type ResolvedProducerOptions } from './producer-sender.ts';
-import { partitionKey, type Delivery, type ProducerRecord } from './records.ts';
+import type { Delivery, DeliveryListener, ProducerRecord } from './records.ts';
 import { availablePartitions, StickyPartitioner } from './sticky-partitioner.ts';
 import type { TransactionLink } from './transaction-link.ts';
 
@@ -31,6 +25,8 @@ export class Producer {
   readonly #options: ResolvedProducerOptions;
   readonly #sender: ProducerSender;
   readonly #queues = new Map<string, PartitionQueue>();
+  /** The same queues by topic and partition number, so that finding one builds no key. */
+  readonly #queuesByTopic = new Map<string, PartitionQueue[]>();
   readonly #partitioner: StickyPartitioner;
   readonly #keyPartitioner: (typeof keyPartitioners)[PartitionerName];
   readonly #missingTopics: MissingTopics;
@@ -69,12 +65,16 @@ export class Producer {
 
   /** Settles when the record is acknowledged. Rejects with KafkaError, TimeoutError or ConnectionError. */
   send(record: ProducerRecord): Promise<Delivery> {
-    if (this.#isClosed) return Promise.reject(new RangeError('the producer is closed'));
+    return new Promise((resolve, reject) => this.dispatch(record, { resolve, reject }));
+  }
+
+  /** Like `send`, but reports to a listener. For a stream of small records, a promise each would cost more than the rest. */
+  dispatch(record: ProducerRecord, listener: DeliveryListener): void {
+    if (this.#isClosed) return listener.reject(new RangeError('the producer is closed'));
     const topic = this.#cluster.cachedTopic(record.topic);
-    if (topic !== undefined && !this.#waiting.has(record.topic) && this.#bufferedBytes < this.#options.bufferBytes) {
-      return this.#append(record, topic);
-    }
-    return this.#appendLater(record);
+    if (topic !== undefined && !this.#waiting.has(record.topic) && this.#bufferedBytes < this.#options.bufferBytes)
+      this.#append(record, topic, listener);
+    else this.#appendLater(record, listener);
   }
 
   /** Resolves when every record sent so far has been acknowledged or has failed. */
@@ -103,18 +103,14 @@ export class Producer {
     this.#sender.stop();
   }
 
-  #append(record: ProducerRecord, topic: TopicMetadata): Promise<Delivery> {
-    return new Promise((resolve, reject) => {
-      const pending = toPending(record, this.#platform.clock.wallMs(), { resolve, reject });
-      if (pending.sizeBytes > this.#options.maxRecordSizeBytes) {
-        const text =
-          `the record has ${pending.sizeBytes} bytes, but the maximum request size is ` + `${this.#options.maxRecordSizeBytes}`;
-        reject(new KafkaError(ErrorCode.MESSAGE_TOO_LARGE, text));
-        return;
-      }
-      const partition = record.partition ?? this.#choosePartition(record, topic, pending.sizeBytes);
-      this.#place(this.#queueFor(record.topic, partition), pending);
-    });
+  #append(record: ProducerRecord, topic: TopicMetadata, listener: DeliveryListener): void {
+    const { maxRecordSizeBytes } = this.#options;
+    const pending = toPending(record, this.#platform.clock.wallMs(), listener);
+    if (pending.sizeBytes > maxRecordSizeBytes) {
+      const text = `the record has ${pending.sizeBytes} bytes, but the maximum request size is ${maxRecordSizeBytes}`;
+      return listener.reject(new KafkaError(ErrorCode.MESSAGE_TOO_LARGE, text));
+    }
+    this.#place(this.#queueFor(record.topic, record.partition ?? this.#choosePartition(pending, topic)), pending);
   }
 
   #place(queue: PartitionQueue, record: PendingRecord): void {
@@ -134,42 +130,42 @@ export class Producer {
   }
 
   #queueFor(topic: string, partition: number): PartitionQueue {
-    const key = partitionKey(topic, partition);
-    let queue = this.#queues.get(key);
+    let ofTopic = this.#queuesByTopic.get(topic);
+    if (ofTopic === undefined) this.#queuesByTopic.set(topic, (ofTopic = []));
+    let queue = ofTopic[partition];
     if (queue === undefined) {
-      queue = new PartitionQueue(topic, partition);
-      this.#queues.set(key, queue);
+      queue = ofTopic[partition] = new PartitionQueue(topic, partition);
+      this.#queues.set(queue.key, queue);
     }
     return queue;
   }
 
-  #choosePartition(record: ProducerRecord, topic: TopicMetadata, sizeBytes: number): number {
+  #choosePartition({ key, sizeBytes }: PendingRecord, topic: TopicMetadata): number {
     if (this.#roundRobinCounts !== undefined) {
       const count = this.#roundRobinCounts.get(topic.name) ?? 0;
       this.#roundRobinCounts.set(topic.name, count + 1);
       const candidates = availablePartitions(topic);
       return candidates[count % candidates.length]?.partition ?? 0;
     }
-    const key = toBytes(record.key);
     const byKey = key === null ? null : this.#keyPartitioner(key, topic.partitions.length);
     return byKey ?? this.#partitioner.partitionFor(topic, sizeBytes);
   }
 
   /** Appends the record once metadata and buffer space are available, after earlier records for the same topic. */
-  #appendLater(record: ProducerRecord): Promise<Delivery> {
+  #appendLater(record: ProducerRecord, listener: DeliveryListener): void {
     const before = this.#waiting.get(record.topic) ?? Promise.resolve();
     const placed = before.then(async () => {
       while (this.#bufferedBytes >= this.#options.bufferBytes)
         await new Promise<void>((resolve) => this.#roomWaiters.push(resolve));
       return this.#cluster.cachedTopic(record.topic) ?? (await this.#findTopic(record.topic));
     });
-    const delivered = placed.then((topic) => ({ delivery: this.#append(record, topic) }));
-    const tail = delivered.catch(() => undefined);
+    const tail = placed
+      .then((topic) => this.#append(record, topic, listener))
+      .catch((error: unknown) => listener.reject(asError(error)));
     this.#waiting.set(record.topic, tail);
     void tail.then(() => {
       if (this.#waiting.get(record.topic) === tail) this.#waiting.delete(record.topic);
     });
-    return delivered.then(({ delivery }) => delivery);
   }
 
   /** Fetches a topic's metadata, which may auto-create the topic. */

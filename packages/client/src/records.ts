@@ -14,12 +14,12 @@ export interface RecordHeader {
 export interface ProducerRecord {
   readonly topic: string;
   /** By default, chosen by the key's hash, or by the sticky partitioner if the key is null. */
-  readonly partition?: number;
+  readonly partition?: number | undefined;
   readonly key?: Uint8Array | string | null;
   readonly value: Uint8Array | string | null;
   readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | string | null }[];
   /** Milliseconds since the Unix epoch. Defaults to the current time. */
-  readonly timestamp?: number;
+  readonly timestamp?: number | undefined;
 }
 
 /** The partition and offset at which a record was written. */
@@ -30,6 +30,12 @@ export interface Delivery {
   readonly offset: number;
   /** The record's timestamp, or the broker's time if the topic uses LogAppendTime. */
   readonly timestamp: number;
+}
+
+/** Receives the outcome of one record. Exactly one method is called, possibly before `dispatch` returns. Neither may throw. */
+export interface DeliveryListener {
+  resolve(delivery: Delivery): void;
+  reject(error: Error): void;
 }
 
 /** One record that was consumed. */

@@ -4,13 +4,15 @@
  * In a schedule topic, such a record goes to its id's partition. An earlier record with the id can be in any other partition, if
  * partitions were added or release 0.8.0 accepted it. So once the record is acknowledged, the others each get a cancellation.
  */
+import { asError } from '@jackdaw/base';
 import { broadcastHeader, dedupIdHeader } from '@jackdaw/protocol';
 import { describeIds } from './admin/describe-ids.ts';
 import type { Cluster } from './cluster.ts';
 import { UnsupportedError } from './errors.ts';
 import { partitionForKey } from './murmur2.ts';
 import { toBytes } from './producer-batch.ts';
-import type { Delivery, ProducerRecord } from './records.ts';
+import type { Producer } from './producer.ts';
+import type { Delivery, DeliveryListener, ProducerRecord } from './records.ts';
 
 /** A queue's library places its own jobs, so only cancellations are routed in a `queueSchedule`. */
 type TopicKind = 'schedule' | 'queueSchedule' | 'other';
@@ -26,7 +28,7 @@ const lookupLifetimeMs = 1_000;
 
 export class ScheduleRouter {
   readonly #cluster: Cluster;
-  readonly #producer: { send(record: ProducerRecord): Promise<Delivery> };
+  readonly #producer: Pick<Producer, 'send' | 'dispatch'>;
   readonly #isTransactional: boolean;
   readonly #lookups = new Map<string, Lookup>();
   /** For each topic, the last record that has yet to reach the producer. Later ones wait for it, to keep their order. */
@@ -34,7 +36,7 @@ export class ScheduleRouter {
   readonly #partitionCounts = new Map<string, Promise<number>>();
   readonly #unsettled = new Set<Promise<unknown>>();
 
-  constructor(cluster: Cluster, producer: { send(record: ProducerRecord): Promise<Delivery> }, { isTransactional = false } = {}) {
+  constructor(cluster: Cluster, producer: Pick<Producer, 'send' | 'dispatch'>, { isTransactional = false } = {}) {
     this.#isTransactional = isTransactional;
     this.#cluster = cluster;
     this.#producer = producer;
@@ -42,12 +44,22 @@ export class ScheduleRouter {
 
   /** A record that names its partition goes only there. */
   send(record: ProducerRecord): Promise<Delivery> {
+    return new Promise((resolve, reject) => this.dispatch(record, { resolve, reject }));
+  }
+
+  /** Like `send`, but reports to a listener. */
+  dispatch(record: ProducerRecord, listener: DeliveryListener): void {
     const { topic, partition, headers } = record;
     // A queue's library sends its cancellations as broadcasts to named partitions, and decides itself which of them free an id.
     const mayChange = partition === undefined || (isCancellation(record) && !hasHeader(record, broadcastHeader.key));
     const id = mayChange ? toBytes(headers?.findLast(({ key }) => key === idHeader)?.value) : null;
+    if (id === null && !this.#waiting.has(topic)) this.#producer.dispatch(record, listener);
+    else this.#route(record, id, listener);
+  }
+
+  #route(record: ProducerRecord, id: Uint8Array | null, listener: DeliveryListener): void {
+    const { topic, partition } = record;
     const before = this.#waiting.get(topic);
-    if (id === null && before === undefined) return this.#producer.send(record);
     const route = id === null ? null : this.#kindOf(topic);
     // The result is wrapped, so that the next record does not wait for the broker's response.
     const handedOver = Promise.allSettled([route, before]).then(([kind]) => {
@@ -59,14 +71,18 @@ export class ScheduleRouter {
       const isRouted = partition === undefined && (kind.value === 'schedule' || cancelsJob);
       return { delivery: isRouted ? this.#sendById(sent, id) : this.#producer.send(sent) };
     });
-    const delivery = handedOver.then((sent) => sent.delivery);
+    const delivery = handedOver
+      .then((sent) => sent.delivery)
+      .then(
+        (delivered) => listener.resolve(delivered),
+        (error: unknown) => listener.reject(asError(error)),
+      );
     const placed: Promise<unknown> = Promise.allSettled([handedOver]).then(
       () => this.#waiting.get(topic) === placed && this.#waiting.delete(topic),
     );
     const settled: Promise<unknown> = Promise.allSettled([delivery]).then(() => this.#unsettled.delete(settled));
     this.#waiting.set(topic, placed);
     this.#unsettled.add(settled);
-    return delivery;
   }
 
   /** Resolves once the router has nothing left to send. Call it before closing the producer, or committing its transaction. */

@@ -13,7 +13,7 @@ import type { CommitMember, OffsetToCommit } from './admin/groups.ts';
 import { Producer } from './producer.ts';
 import type { ProducerIdentity } from './producer-batch.ts';
 import type { TransactionalProducerOptions } from './producer-options.ts';
-import type { Delivery, ProducerRecord, TopicPartition } from './records.ts';
+import type { Delivery, DeliveryListener, ProducerRecord, TopicPartition } from './records.ts';
 
 /** `failed`: the transaction can only be aborted. `fenced`: another producer has taken over the transactional id. */
 type State = 'idle' | 'open' | 'failed' | 'fenced';
@@ -64,9 +64,14 @@ export class TransactionalProducer {
   }
 
   send(record: ProducerRecord): Promise<Delivery> {
-    if (this.#state !== 'open') return Promise.reject(this.#failure ?? new RangeError('no transaction is open'));
+    return new Promise((resolve, reject) => this.dispatch(record, { resolve, reject }));
+  }
+
+  /** Like `send`, but reports to a listener. */
+  dispatch(record: ProducerRecord, listener: DeliveryListener): void {
+    if (this.#state !== 'open') return listener.reject(this.#failure ?? new RangeError('no transaction is open'));
     this.#hasBegun = true;
-    return this.#producer.send(record);
+    this.#producer.dispatch(record, listener);
   }
 
   /** Adds a group's offsets to the transaction. They take effect only if it commits. */

@@ -14,7 +14,7 @@ import { expectTarget } from '../find-topic.ts';
 import { duration, flag, integer, repeated, text } from '../input/options.ts';
 import { jsonRecordParser, type JsonRecord } from '../input/json-records.ts';
 import { keyFieldReader, type KeyOfValue } from '../input/key-field.ts';
-import { eachLine, withoutByteOrderMark } from '../input/lines.ts';
+import { lineBatches, withoutByteOrderMark } from '../input/lines.ts';
 import { readerOptions, type ReaderOptions } from '../input/reader-options.ts';
 import { lineParser, parseHeader } from '../input/record-reader.ts';
 import { readTombstoneKeys, type TombstoneKey } from '../input/tombstone-keys.ts';
@@ -23,6 +23,7 @@ import { avroEncodingOption } from '../schema/decoder-options.ts';
 import { registryOption } from '../schema/registry-client.ts';
 import { SchemaDecoder } from '../schema/schema-decoder.ts';
 import { schemaArguments, schemaEncoder, type Encode } from '../schema/schema-encoder.ts';
+import { SendWindow } from '../send-window.ts';
 import { openSink, type ProduceSink } from '../produce-sink.ts';
 import { planTombstones } from '../produce-tombstones.ts';
 
@@ -90,7 +91,7 @@ export const command = defineCommand({
       context.out.warn('--file is ignored with --value or --tombstone');
     if (args.tombstone && args.value !== undefined) context.out.warn('--value is ignored with --tombstone');
     if (!hasFixedValue && args.count !== undefined) context.out.warn('--count is ignored without --value or --tombstone');
-    const cluster = await context.connect({ withCodecs: isDeletingKeys || args.compression !== 'none' });
+    const cluster = await context.connect({ withCodecs: true });
     await expectTarget(cluster, { topic, partition: args.partition }, ({ partitions }) =>
       context.out.note(`topic "${topic}" was auto-created with ${partitions.length} partition(s)`),
     );
@@ -103,9 +104,9 @@ export const command = defineCommand({
     const encode = await schemaEncoder(context, topic, schemas);
     const hasKeySchema = schemas['key-schema'] !== undefined;
     const keyOfValue = args['key-field'] === undefined ? null : keyFieldReader(args['key-field'], hasKeySchema);
-    const send = async (source: Sending['source']): Promise<ExitCode> => {
+    const send = async (source: Sending['source'], inspect?: Sending['inspect']): Promise<ExitCode> => {
       const producer = await openSink(cluster, sinkOptions, args['transactional-id']);
-      return sendAll(context, producer, { source, base, isSync: args.sync, rate: args.rate });
+      return sendAll(context, producer, { source, inspect, topic, isSync: args.sync, rate: args.rate });
     };
     if (isDeletingKeys) {
       const toKey = (text: Uint8Array): TombstoneKey => ({
@@ -125,13 +126,14 @@ export const command = defineCommand({
         partition: args.partition,
         hasPartitioner: args.partitioner !== undefined,
       });
-      const exitCode = await send(repeatEach(context, plan.records, args.count ?? 1));
+      const exitCode = await send([repeatEach(base, plan.records, args.count ?? 1)]);
       if (exitCode !== exitCodes.done) return exitCode;
       if (context.out.isHumanReadable) for (const line of plan.report) context.out.note(line);
       return plan.isIncomplete ? exitCodes.partial : exitCode;
     }
     const keepsPartitions = !args.repartition && (args.partition ?? args.partitioner ?? args['key-field']) === undefined;
     const source = records(context, {
+      base,
       encode,
       ...reader,
       partitionCount: keepsPartitions ? (await cluster.topic(topic)).partitions.length : null,
@@ -142,7 +144,7 @@ export const command = defineCommand({
       value: args.tombstone ? null : args.value,
       count: args.count,
     });
-    return send(args.format === 'json' ? withTimestampWarning(context, cluster, topic, source) : source);
+    return send(source, timestampWarner(context, cluster, topic));
   },
 });
 
@@ -218,7 +220,11 @@ function sizeOptions(properties: ReadonlyMap<string, string>): ProducerOptions {
   throw new UsageError(`max.request.size is ${JSON.stringify(size)}, but must be a positive number of bytes`);
 }
 
+/** The topic, and the partition from `--partition`. */
+type Destination = Pick<ProducerRecord, 'topic' | 'partition'>;
+
 interface Source extends ReaderOptions {
+  readonly base: Destination;
   /** Serializes records with a schema. Null if the bytes are sent unchanged. */
   readonly encode: Encode | null;
   /** The topic's partition count, or null if the partitions in JSON lines are ignored. */
@@ -234,10 +240,14 @@ interface Source extends ReaderOptions {
 }
 
 interface InputRecord {
-  readonly record: Omit<ProducerRecord, 'topic'>;
+  readonly record: ProducerRecord;
   /** Null for a record from --value or --tombstone. */
   readonly line: number | null;
 }
+
+const carriageReturn = 13;
+/** The first byte of UTF-8's byte-order mark. */
+const markStart = 0xef;
 
 /** Lines that are probably not meant as they are read. Each kind is reported once, and the records are sent unchanged. */
 const lineWarnings = [
@@ -250,7 +260,7 @@ const lineWarnings = [
     text: 'has a NUL byte, and is sent unchanged; if the input is text in UTF-16, convert it to UTF-8',
   },
   {
-    applies: (line: Buffer): boolean => line.includes('\r'),
+    applies: (line: Buffer): boolean => line.includes(carriageReturn),
     text: "has a carriage return, which does not end a record; if it should, pipe the input through tr '\\r' '\\n'",
   },
   {
@@ -263,38 +273,55 @@ const lineWarnings = [
   },
 ];
 
-async function* records(context: Context, source: Source): AsyncGenerator<InputRecord, void> {
+/** Yields the records of the lines that have arrived together. Each is parsed only after the one before it has been sent. */
+async function* records(context: Context, source: Source): AsyncGenerator<Iterable<InputRecord>, void> {
+  const { base, fixedHeaders } = source;
   const encode: Encode = source.encode ?? ((record) => record);
   if (source.value !== undefined) {
     const key = source.keyOfValue?.(source.value) ?? source.fixedKey ?? null;
-    yield* repeatEach(context, [encode({ headers: source.fixedHeaders, key, value: source.value })], source.count ?? 1);
+    yield repeatEach(base, [encode({ headers: fixedHeaders, key, value: source.value })], source.count ?? 1);
     return;
   }
   const parse: (line: Buffer) => JsonRecord =
     source.format === 'json' ? jsonRecordParser(source.partitionCount) : lineParser(source);
   const input = openInput(context, source.file, 'record');
   const hasParts = (source.keySeparator ?? source.format ?? source.headers ?? source.encode ?? source.keyOfValue) !== null;
-  const warnings = new Set(source.format === 'json' || (source.file === undefined && context.stdin.isTTY) ? [] : lineWarnings);
+  let warnings = source.format === 'json' || (source.file === undefined && context.stdin.isTTY) ? [] : lineWarnings;
   let number = 0;
-  for await (const bytes of eachLine(input, context.signal, hasParts ? withoutByteOrderMark : undefined)) {
-    number++;
-    // Concatenated files have a byte-order mark on a later line too, where it would become part of a key.
-    const line = hasParts && getBOMEncoding(bytes) === 'utf-8' ? bytes.subarray(3) : bytes;
-    // Skip empty lines, which often end a file, when lines must be parsed for a key, headers or JSON.
-    if (source.format === 'json' ? skipJsonSpace(line, 0) === line.length : line.length === 0 && hasParts) continue;
-    for (const warning of warnings)
-      if (warning.applies(line, number) && warnings.delete(warning)) context.out.warn(`line ${number} ${warning.text}`);
-    const record = atLine(number, () => {
-      const { headers, key: keyInLine, value, ...position } = parse(line);
-      const key = source.keyOfValue?.(value) ?? source.fixedKey ?? keyInLine;
-      return { ...position, ...encode({ headers: [...source.fixedHeaders, ...headers], key, value }) };
-    });
-    yield { record, line: number };
+  const toRecord = (line: Buffer): ProducerRecord => {
+    const { headers: headersInLine, key: keyInLine, value, partition = base.partition, timestamp } = parse(line);
+    const key = source.keyOfValue?.(value) ?? source.fixedKey ?? keyInLine;
+    const headers = headersInLine.length === 0 ? fixedHeaders : [...fixedHeaders, ...headersInLine];
+    return encode({ topic: base.topic, partition, timestamp, headers, key, value });
+  };
+  function* recordsOf(lines: readonly Buffer[]): Generator<InputRecord, void> {
+    for (const bytes of lines) {
+      number++;
+      // Concatenated files have a byte-order mark on a later line too, where it would become part of a key.
+      const line = hasParts && bytes[0] === markStart && getBOMEncoding(bytes) === 'utf-8' ? bytes.subarray(3) : bytes;
+      // Skip empty lines, which often end a file, when lines must be parsed for a key, headers or JSON.
+      if (source.format === 'json' ? skipJsonSpace(line, 0) === line.length : line.length === 0 && hasParts) continue;
+      for (const warning of warnings) {
+        if (!warning.applies(line, number)) continue;
+        warnings = warnings.filter((other) => other !== warning);
+        context.out.warn(`line ${number} ${warning.text}`);
+      }
+      yield { record: atLine(number, toRecord, line), line: number };
+    }
   }
+  for await (const lines of lineBatches(input, context.signal, hasParts ? withoutByteOrderMark : undefined))
+    yield recordsOf(lines);
 }
 
-function* repeatEach({ signal }: Context, fixed: readonly InputRecord['record'][], count: number): Generator<InputRecord, void> {
-  for (const record of fixed) for (let i = 0; i < count && !signal.aborted; i++) yield { record, line: null };
+function* repeatEach(
+  base: Destination,
+  fixed: readonly Omit<ProducerRecord, 'topic'>[],
+  count: number,
+): Generator<InputRecord, void> {
+  for (const record of fixed) {
+    const input = { record: { ...base, ...record }, line: null };
+    for (let i = 0; i < count; i++) yield input;
+  }
 }
 
 function openInput({ stdin, out }: Context, file: string | undefined, content: 'record' | 'key'): Readable {
@@ -303,24 +330,23 @@ function openInput({ stdin, out }: Context, file: string | undefined, content: '
   return stdin;
 }
 
-/** Passes the records on, and warns once, before the first record that retention would delete. */
-async function* withTimestampWarning(
-  { out }: Context,
-  cluster: Cluster,
-  topic: string,
-  source: AsyncIterable<InputRecord>,
-): AsyncGenerator<InputRecord, void> {
+/** Returns a check that warns once, before the first record that retention would delete. */
+function timestampWarner({ out }: Context, cluster: Cluster, topic: string): Inspect {
   let configs: RetentionConfigs | undefined;
   let warning: string | null = null;
-  for await (const input of source) {
+  const inspect: Inspect = (input) => {
     const { timestamp } = input.record;
-    if (timestamp !== undefined && warning === null) {
-      if (configs === undefined) configs = await readRetentionConfigs(cluster, topic);
-      warning = oldTimestampWarning(topic, configs, timestamp, Date.now());
-      if (warning !== null) out.warn(`line ${input.line}: ${warning}`);
-    }
-    yield input;
-  }
+    if (timestamp === undefined || warning !== null) return null;
+    if (configs === undefined) return readConfigsFor(input);
+    warning = oldTimestampWarning(topic, configs, timestamp, Date.now());
+    if (warning !== null) out.warn(`line ${input.line}: ${warning}`);
+    return null;
+  };
+  const readConfigsFor = async (input: InputRecord): Promise<void> => {
+    configs = await readRetentionConfigs(cluster, topic);
+    await inspect(input);
+  };
+  return inspect;
 }
 
 /** Thrown for an input line that cannot be parsed as a record. */
@@ -333,67 +359,73 @@ class BadLineError extends UsageError {
   }
 }
 
-function atLine<T>(number: number, parse: () => T): T {
+function atLine<T>(number: number, parse: (line: Buffer) => T, line: Buffer): T {
   try {
-    return parse();
+    return parse(line);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     throw new BadLineError(number, error);
   }
 }
 
+/** Examines a record before it is sent. Returns a promise only if it has to wait. */
+type Inspect = (input: InputRecord) => Promise<void> | null;
+
 interface Sending {
-  readonly source: AsyncIterable<InputRecord> | Iterable<InputRecord>;
-  readonly base: Pick<ProducerRecord, 'topic' | 'partition'>;
+  readonly source: AsyncIterable<Iterable<InputRecord>> | Iterable<Iterable<InputRecord>>;
+  readonly inspect: Inspect | undefined;
+  readonly topic: string;
   readonly isSync: boolean;
   readonly rate: number | undefined;
 }
 
-/** The maximum number of unacknowledged records. Reading input pauses at this limit. */
-const maxOutstanding = 20_000;
-
-async function sendAll(context: Context, producer: ProduceSink, { source, base, isSync, rate }: Sending): Promise<ExitCode> {
-  const tally = { sent: 0, delivered: 0, outstanding: 0, failure: undefined as Error | undefined };
+async function sendAll(context: Context, producer: ProduceSink, sending: Sending): Promise<ExitCode> {
+  const { source, inspect, topic, isSync, rate } = sending;
+  const { signal } = context;
+  const window = new SendWindow(producer, {
+    ...(isSync && { maxRecords: 1 }),
+    onDelivered: (delivery) => printDelivery(context, delivery),
+    explain: (error, line) => explainDenial(explainSize(error, line), topic),
+  });
   const startMs = performance.now();
-  const onDelivered = (delivery: Delivery): void => {
-    tally.delivered++;
-    printDelivery(context, delivery);
+  const sendSource = async (): Promise<void> => {
+    for await (const inputs of source) {
+      if (signal.aborted) return;
+      for (const input of inputs) {
+        const inspecting = inspect?.(input) ?? null;
+        if (inspecting !== null) await inspecting;
+        window.send(input.record, input.line);
+        if (window.isFull) await window.waitForRoom();
+        if (rate !== undefined) await keepRate(window.sent, rate, startMs);
+        if (window.failure !== undefined || signal.aborted) return;
+      }
+    }
   };
   let badLine: BadLineError | undefined;
   let isInterrupted = false;
   try {
-    for await (const { record, line } of source) {
-      const sending = producer
-        .send({ ...base, ...record })
-        .then(onDelivered, (error: Error) => void (tally.failure ??= explainDenial(explainSize(error, line), base.topic)))
-        .finally(() => tally.outstanding--);
-      tally.sent++;
-      tally.outstanding++;
-      if (isSync || tally.outstanding >= maxOutstanding) await sending;
-      if (rate !== undefined) await keepRate(tally.sent, rate, startMs);
-      if (tally.failure !== undefined || context.signal.aborted) break;
-    }
+    await sendSource();
     isInterrupted = context.signal.aborted;
   } catch (error) {
     if (!(error instanceof BadLineError)) throw error;
     badLine = error;
   } finally {
-    await producer.finish(badLine === undefined && !isInterrupted && tally.failure === undefined);
+    await producer.finish(badLine === undefined && !isInterrupted && window.failure === undefined);
   }
-  if (producer.isTransactional && (badLine !== undefined || isInterrupted || tally.failure !== undefined)) {
-    throw aborted(badLine ?? tally.failure);
+  if (producer.isTransactional && (badLine !== undefined || isInterrupted || window.failure !== undefined)) {
+    throw aborted(badLine ?? window.failure);
   }
-  if (badLine !== undefined) throw stoppedAt(badLine, tally.delivered);
-  if (tally.delivered < tally.sent && tally.failure !== undefined) {
-    if (tally.delivered === 0) throw tally.failure;
+  if (badLine !== undefined) throw stoppedAt(badLine, window.delivered);
+  if (window.delivered < window.sent && window.failure !== undefined) {
+    if (window.delivered === 0) throw window.failure;
     throw new CommandError(
       'PARTIAL',
-      `${tally.sent - tally.delivered} of ${tally.sent} record(s) were not acknowledged: ${tally.failure.message}`,
+      `${window.sent - window.delivered} of ${window.sent} record(s) were not acknowledged: ${window.failure.message}`,
       { exitCode: exitCodes.partial },
     );
   }
   const ending = isInterrupted ? ', and was interrupted' : '';
-  if (context.out.isHumanReadable) context.out.note(`produced ${tally.delivered} record(s) to ${base.topic}${ending}`);
+  if (context.out.isHumanReadable) context.out.note(`produced ${window.delivered} record(s) to ${topic}${ending}`);
   return isInterrupted ? exitCodes.interrupted : exitCodes.done;
 }
 

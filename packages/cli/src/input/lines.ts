@@ -22,25 +22,45 @@ type Chunks = AsyncIterable<Buffer>;
 export async function* eachLine(
   input: Readable,
   signal: AbortSignal,
-  convert: (chunks: Chunks) => Chunks = (chunks) => chunks,
+  convert?: (chunks: Chunks) => Chunks,
 ): AsyncGenerator<Buffer, void> {
+  for await (const lines of lineBatches(input, signal, convert)) {
+    for (const line of lines) {
+      yield line;
+      if (signal.aborted) return;
+    }
+  }
+}
+
+/** Like {@link eachLine}, but yields all the lines that have arrived together, which saves an `await` for each. */
+export async function* lineBatches(
+  input: Readable,
+  signal: AbortSignal,
+  convert: (chunks: Chunks) => Chunks = (chunks) => chunks,
+): AsyncGenerator<Buffer[], void> {
   /** The chunks of the current, unfinished line. */
   let open: Buffer[] = [];
   let openBytes = 0;
   for await (const chunk of convert(chunksOf(input, signal))) {
+    const lines: Buffer[] = [];
     let start = 0;
     for (let end = chunk.indexOf(lineFeed); end >= 0; end = chunk.indexOf(lineFeed, start)) {
-      const last = chunk.subarray(start, end);
-      const line = open.length === 0 ? last : Buffer.concat([...open, last]);
-      yield line.at(-1) === carriageReturn ? line.subarray(0, -1) : line;
-      if (signal.aborted) return;
-      [open, openBytes, start] = [[], 0, end + 1];
+      let line = chunk.subarray(start, end);
+      if (openBytes > 0) {
+        line = Buffer.concat([...open, line]);
+        open = [];
+        openBytes = 0;
+      }
+      lines.push(line[line.length - 1] === carriageReturn ? line.subarray(0, -1) : line);
+      start = end + 1;
     }
+    if (lines.length > 0) yield lines;
+    if (signal.aborted) return;
     if (start < chunk.length) open.push(chunk.subarray(start));
     openBytes += chunk.length - start;
     if (openBytes > maxLineBytes) throw new UsageError(`a line has more than ${maxLineBytes} bytes`);
   }
-  if (open.length > 0 && !signal.aborted) yield Buffer.concat(open);
+  if (open.length > 0 && !signal.aborted) yield [Buffer.concat(open)];
 }
 
 /** Drops a byte-order mark, and converts the UTF-16 that it may announce to UTF-8. Other bytes are unchanged. */

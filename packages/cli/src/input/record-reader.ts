@@ -39,21 +39,29 @@ export function lineParser(options: LineFormat): (line: Buffer) => LineRecord {
   const { headers: format, keySeparator, ignoresErrors } = options;
   const keyEnd = keySeparator === undefined ? undefined : Buffer.from(keySeparator);
   const parseHeaders = format && headersParser(format, toNull, ignoresErrors === true);
-  const split = (line: Buffer, end: Buffer, what: string): [Buffer | undefined, Buffer] => {
-    const at = line.indexOf(end);
-    if (at >= 0) return [line.subarray(0, at), line.subarray(at + end.length)];
-    if (ignoresErrors === true) return [undefined, line];
+  const headersEnd = format === undefined ? undefined : Buffer.from(format.delimiter);
+  /** Returns the position of a separator, or -1 if it is missing and errors are ignored. */
+  const find = (line: Buffer, end: Buffer, what: string): number => {
+    // Searching for a number is several times as fast as searching for a buffer.
+    const at = line.indexOf(end.length === 1 ? (end[0] as number) : end);
+    if (at >= 0 || ignoresErrors === true) return at;
     throw new UsageError(`no ${what} "${end.toString()}": ${startOf(line)}`, 'set the separator with --key-separator');
   };
   return (line) => {
-    const [headers, record] =
-      format === undefined ? [undefined, line] : split(line, Buffer.from(format.delimiter), 'headers delimiter');
-    const [key, value] = keyEnd === undefined ? [undefined, record] : split(record, keyEnd, 'key separator');
-    return {
-      headers: parseHeaders === undefined || headers === undefined || toNull(headers) === null ? [] : parseHeaders(headers),
-      key: key === undefined ? null : toNull(key),
-      value: toNull(value),
-    };
+    let rest = line;
+    let headers: Buffer | null = null;
+    let key: Buffer | null = null;
+    const headersAt = headersEnd === undefined ? -1 : find(rest, headersEnd, 'headers delimiter');
+    if (headersEnd !== undefined && headersAt >= 0) {
+      headers = toNull(rest.subarray(0, headersAt));
+      rest = rest.subarray(headersAt + headersEnd.length);
+    }
+    const keyAt = keyEnd === undefined ? -1 : find(rest, keyEnd, 'key separator');
+    if (keyEnd !== undefined && keyAt >= 0) {
+      key = toNull(rest.subarray(0, keyAt));
+      rest = rest.subarray(keyAt + keyEnd.length);
+    }
+    return { headers: parseHeaders === undefined || headers === null ? [] : parseHeaders(headers), key, value: toNull(rest) };
   };
 }
 
