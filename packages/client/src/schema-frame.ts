@@ -56,7 +56,7 @@ const firstMessageIndexes = Uint8Array.of(0);
 /** Returns null if the key or value does not name a schema. */
 export function schemaFrameOf(record: FramedRecord, part: RecordPart): SchemaFrame | null {
   const data = record[part];
-  if (data === null) return null;
+  if (data === null || (record.headers.length === 0 && !hasId(data))) return null;
   const header = record.headers.findLast(({ key }) => key === schemaHeaderNames[part])?.value ?? null;
   const frameOf = (schema: number | string, headerIndexes: Uint8Array | null): SchemaFrame => {
     return { schema, topic: record.topic, part, origins: originsIn(record.headers), data, headerIndexes };
@@ -105,7 +105,7 @@ function hasId(bytes: Uint8Array): boolean {
 }
 
 function idIn(bytes: Uint8Array): number {
-  return new DataView(bytes.buffer, bytes.byteOffset).getInt32(1);
+  return ((bytes[1] ?? 0) << 24) | ((bytes[2] ?? 0) << 16) | ((bytes[3] ?? 0) << 8) | (bytes[4] ?? 0);
 }
 
 function guidIn(header: Uint8Array): string {

@@ -33,7 +33,11 @@ export class ExpressionFilter {
 
   /** `isDecoded` tells whether a key or value has been replaced by its JSON. */
   matches(record: ConsumedRecord, isDecoded: (data: Uint8Array | null) => boolean): boolean {
-    const verdict = this.#expression({ ...record, isKeyDecoded: isDecoded(record.key), isValueDecoded: isDecoded(record.value) });
+    // Naming the fields is several times as fast as spreading the record and adding two.
+    const { topic, partition, offset, timestamp, key, value, headers } = record;
+    const isKeyDecoded = isDecoded(key);
+    const isValueDecoded = isDecoded(value);
+    const verdict = this.#expression({ topic, partition, offset, timestamp, key, value, headers, isKeyDecoded, isValueDecoded });
     if (typeof verdict === 'boolean') return verdict;
     if (this.#unevaluatedCount++ === 0) {
       const reason = escapeControlsInLines(verdict.reason);

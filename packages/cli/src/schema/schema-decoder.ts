@@ -34,6 +34,16 @@ type Decodable = Pick<ConsumedRecord, 'topic' | 'key' | 'value' | 'headers'>;
 
 type Found = Extract<Lookup, { kind: 'found' }>;
 
+/** These properties are set on the records' own byte arrays. A WeakMap with an entry per record slows garbage collection down. */
+const decodedJson = Symbol('decodedJson');
+const isDecodedJson = Symbol('isDecodedJson');
+
+interface Data extends Uint8Array {
+  /** On a key's or value's original bytes: its JSON. */
+  [decodedJson]?: Uint8Array;
+  [isDecodedJson]?: true;
+}
+
 /** The lookup cache size. Unknown ids are cached too. */
 const maxLookups = 10_000;
 /** Lookups are repeated after this time, because a schema can be deleted and its id reused. */
@@ -61,9 +71,6 @@ export class SchemaDecoder implements KeyDecoder {
   #polls = 0;
   #isIncomplete = false;
   #registryFailure: Error | undefined;
-  /** Maps a key's or value's original bytes to its decoded JSON. */
-  readonly #decoded = new WeakMap<Uint8Array, Uint8Array>();
-  readonly #texts = new WeakSet<Uint8Array>();
   /** Each kind of problem is reported once. */
   readonly #warned = new Set<string>();
   #text: (value: unknown) => string = String;
@@ -89,10 +96,16 @@ export class SchemaDecoder implements KeyDecoder {
   async decode(records: readonly Decodable[], parts: readonly RecordPart[] = ['key', 'value']): Promise<void> {
     if (this.#given === 'off') return;
     this.#polls++;
+    // Most records have the same schema as the one before them, and need no lookup.
+    const last: Partial<Record<RecordPart, { readonly frame: SchemaFrame; readonly lookup: Lookup }>> = {};
     for (const record of records) {
       for (const part of parts) {
         const frame = schemaFrameOf(record, part);
-        if (frame !== null) await this.#decode(frame);
+        if (frame === null) continue;
+        let known = last[part];
+        if (known === undefined || !isSameSchemaName(known.frame, frame))
+          known = last[part] = { frame, lookup: await this.#cachedLookup(frame) };
+        this.#decode(frame, known.lookup);
       }
     }
   }
@@ -102,21 +115,21 @@ export class SchemaDecoder implements KeyDecoder {
   }
 
   keyJsonOf({ key }: Decodable): Uint8Array | null {
-    return key === null ? null : (this.#decoded.get(key) ?? null);
+    return jsonOf(key);
   }
 
   /** Returns the record with its schema-encoded key and value replaced by JSON. */
   shown = <T extends Decodable>(record: T): T => {
-    const [key, value] = [record.key, record.value].map((data) => (data === null ? null : (this.#decoded.get(data) ?? data)));
-    return key === record.key && value === record.value ? record : { ...record, key: key ?? null, value: value ?? null };
+    const key = jsonOf(record.key) ?? record.key;
+    const value = jsonOf(record.value) ?? record.value;
+    return key === record.key && value === record.value ? record : { ...record, key, value };
   };
 
   /** Whether these bytes are decoded JSON produced by `shown`. */
-  isJson = (data: Uint8Array | null): boolean => data !== null && this.#texts.has(data);
+  isJson = (data: Data | null): boolean => data?.[isDecodedJson] === true;
 
-  async #decode(frame: SchemaFrame): Promise<void> {
+  #decode(frame: SchemaFrame, lookup: Lookup): void {
     const { part } = frame;
-    const lookup = await this.#cachedLookup(frame);
     const problem = lookup.kind === 'found' ? this.#convert(frame, lookup) : problemOf(frame, lookup);
     if (problem === null) return;
     const hasSubject = 'hasSubject' in lookup && lookup.hasSubject;
@@ -140,9 +153,9 @@ export class SchemaDecoder implements KeyDecoder {
           `a ${frame.part} of topic ${frame.topic} violates its logical type, and is printed as stored: ${violation}`,
         ),
       );
-      const text = Buffer.from(this.#text(json));
-      this.#decoded.set(frame.data, text);
-      this.#texts.add(text);
+      const text: Data = Buffer.from(this.#text(json));
+      text[isDecodedJson] = true;
+      (frame.data as Data)[decodedJson] = text;
       return null;
     } catch (error) {
       if (!(error instanceof Error) || error.name !== 'InvalidDataError') throw error;
@@ -237,6 +250,14 @@ export class SchemaDecoder implements KeyDecoder {
     this.#warned.add(kind);
     this.#context.out.warn(text);
   }
+}
+
+function jsonOf(data: Data | null): Uint8Array | null {
+  return data?.[decodedJson] ?? null;
+}
+
+function isSameSchemaName(a: SchemaFrame, b: SchemaFrame): boolean {
+  return a.schema === b.schema && a.topic === b.topic && a.origins.join() === b.origins.join();
 }
 
 function problemOf({ schema, topic, part }: SchemaFrame, lookup: Exclude<Lookup, { kind: 'found' }>): string {

@@ -2,6 +2,7 @@
  * Parses a record's JSON into CEL values. `JSON.parse` would round integers above 2^53, and CEL cannot read a plain object that
  * has a field named `constructor`, so integers become bigints and objects become maps.
  */
+import { isAscii } from 'node:buffer';
 import { endOfJsonScalar, JsonByte, limitTable, skipJsonSpace } from '@jackdaw/base';
 import { numberIn } from './numeric-strings.ts';
 
@@ -22,11 +23,14 @@ export function parseJsonValue(bytes: Buffer): JsonValue | undefined {
  */
 class JsonReader {
   readonly #bytes: Buffer;
+  /** The whole input, if it is ASCII and so has the same positions as the bytes. Slicing it is faster than decoding a token. */
+  readonly #ascii: string | null;
   #position = 0;
   #valueCount = 0;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
+    this.#ascii = isAscii(bytes) ? bytes.toString('latin1') : null;
   }
 
   readAll(): JsonValue | undefined {
@@ -71,7 +75,7 @@ class JsonReader {
     const end = endOfJsonScalar(this.#bytes, start);
     if (end < 0) return undefined;
     this.#position = end;
-    const token = this.#bytes.toString('utf8', start, end);
+    const token = this.#ascii?.slice(start, end) ?? this.#bytes.toString('utf8', start, end);
     if (token.startsWith('"')) return token.includes('\\') ? (JSON.parse(token) as string) : token.slice(1, -1);
     if (token === 'null') return null;
     if (token === 'true' || token === 'false') return token === 'true';

@@ -50,7 +50,7 @@ export function addNumericSpellings(list: ASTNode): void {
 export function numberIn(text: string): CelNumber | null {
   if (text.length > maxNumberLength || !numberPattern.test(text)) return null;
   const rounded = Number(text);
-  if (!/[.e]/i.test(text)) return BigInt(text);
+  if (!/[.e]/i.test(text)) return BigInt(Number.isSafeInteger(rounded) ? rounded : text);
   if (Math.abs(rounded) <= Number.MAX_SAFE_INTEGER || !Number.isFinite(rounded)) return rounded;
   const { sign, digits, exponent } = parseDecimal(text);
   return exponent < 0 ? rounded : BigInt(sign) * BigInt(digits) * 10n ** BigInt(exponent);
