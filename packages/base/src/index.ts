@@ -49,7 +49,7 @@ export { floorIndex } from './sorted-search.ts';
 export { partOfText, SplitMap } from './split-map.ts';
 export { TurnScheduler, type EventLoop } from './turn-scheduler.ts';
 export { beginWork, during, endWork, setTurnWatch, settleWork, type TurnWatch, type Work } from './turns.ts';
-export { javaStringHash, utf8Decode, utf8Encode } from './text.ts';
+export { javaStringHash, utf8Decode, utf8Encode, utf8EncodeInto } from './text.ts';
 export { parseTimestamp } from './timestamp.ts';
 export type { ValidationError } from './validation-error.ts';
 export { YoungMap, YoungSet } from './young-collections.ts';

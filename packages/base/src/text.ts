@@ -2,7 +2,10 @@
  * UTF-8 and string hashing for the pure packages, which are compiled without Node.js types.
  */
 
-declare const TextEncoder: new () => { encode(text: string): Uint8Array };
+declare const TextEncoder: new () => {
+  encode(text: string): Uint8Array;
+  encodeInto(text: string, bytes: Uint8Array): { read: number };
+};
 declare const TextDecoder: new (label: string, options: { ignoreBOM: boolean }) => { decode(bytes: Uint8Array): string };
 
 const encoder = new TextEncoder();
@@ -10,6 +13,11 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 export function utf8Encode(text: string): Uint8Array {
   return encoder.encode(text);
+}
+
+/** Encodes as much of the text as fits into `bytes`, and returns how many of its UTF-16 code units that was. */
+export function utf8EncodeInto(text: string, bytes: Uint8Array): number {
+  return encoder.encodeInto(text, bytes).read;
 }
 
 /** Decodes UTF-8 as Java does: malformed sequences become U+FFFD, and a leading U+FEFF is kept. */

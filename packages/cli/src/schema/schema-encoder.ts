@@ -2,6 +2,7 @@
  * Encodes the JSON input of `produce` with a registry schema.
  */
 import { isUtf8 } from 'node:buffer';
+import { utf8Decode } from '@jackdaw/base';
 import type { RecordPart } from '@jackdaw/client';
 import type { DataCodec } from '@jackdaw/schemas';
 import type { Context } from '../command.ts';
@@ -86,7 +87,7 @@ export async function schemaEncoder(context: Context, topic: string, args: Schem
       throw new UsageError(`the ${part} is not valid UTF-8`, 'convert the input to UTF-8, for example with iconv');
     }
     try {
-      return codec.encode(parseExactJson(Buffer.from(data).toString()));
+      return codec.encode(parseExactJson(typeof data === 'string' ? data.toWellFormed() : utf8Decode(data)));
     } catch (error) {
       if (!(error instanceof Error) || error.name !== 'InvalidDataError') throw error;
       throw new UsageError(`the ${part} does not match its schema: ${error.message}`);

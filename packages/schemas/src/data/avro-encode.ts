@@ -241,7 +241,7 @@ function encodeDefault(field: Field, budget: Budget, effort: Effort): Uint8Array
   const { schema, defaultValue } = field;
   const encoder = new Encoder({ effort, isPlain: false });
   encoder.write(schema, defaultJsonOf(schema, defaultValue, budget));
-  const bytes = encoder.out.written();
+  const bytes = encoder.out.written().slice();
   const violations: string[] = [];
   new AvroDecoder(bytes, { effort, isPlain: true }, (violation) => violations.push(violation)).read(schema);
   if (violations.length > 0) throw new InvalidDataError(violations[0]);

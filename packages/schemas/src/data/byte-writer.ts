@@ -1,30 +1,51 @@
 /**
  * A growable buffer for writing Avro's binary primitives.
  */
-import { utf8Encode } from '@jackdaw/base';
+import { utf8Encode, utf8EncodeInto } from '@jackdaw/base';
 
-const firstSize = 256;
+const slabBytes = 16 * 1024;
+/** From this length, the native encoder is faster than a loop. */
+const minNativeLength = 32;
+
+interface Slab {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  /** The bytes before this position belong to earlier writers. */
+  readonly start: number;
+}
+
+/** The unused end of the last writer's buffer. Allocating a buffer takes longer than encoding a typical record. */
+let spare: Slab | null = null;
 
 export class ByteWriter {
-  #bytes = new Uint8Array(firstSize);
-  #view = new DataView(this.#bytes.buffer);
-  #length = 0;
+  #bytes: Uint8Array;
+  #view: DataView;
+  #start: number;
+  #position: number;
+
+  constructor() {
+    const { bytes, view, start } = spare ?? newSlab(slabBytes);
+    spare = null;
+    this.#bytes = bytes;
+    this.#view = view;
+    this.#start = this.#position = start;
+  }
 
   byte(value: number): void {
     this.#room(1);
-    this.#bytes[this.#length++] = value;
+    this.#bytes[this.#position++] = value;
   }
 
   float(value: number): void {
     this.#room(4);
-    this.#view.setFloat32(this.#length, value, true);
-    this.#length += 4;
+    this.#view.setFloat32(this.#position, value, true);
+    this.#position += 4;
   }
 
   double(value: number): void {
     this.#room(8);
-    this.#view.setFloat64(this.#length, value, true);
-    this.#length += 8;
+    this.#view.setFloat64(this.#position, value, true);
+    this.#position += 8;
   }
 
   /** Writes a 64-bit integer as a zigzag varint. */
@@ -43,8 +64,8 @@ export class ByteWriter {
 
   raw(bytes: Uint8Array): void {
     this.#room(bytes.length);
-    this.#bytes.set(bytes, this.#length);
-    this.#length += bytes.length;
+    this.#bytes.set(bytes, this.#position);
+    this.#position += bytes.length;
   }
 
   sized(bytes: Uint8Array): void {
@@ -53,29 +74,47 @@ export class ByteWriter {
   }
 
   text(text: string): void {
-    const start = this.#length;
+    const lengthBefore = this.#position - this.#start;
+    // Assume that the text is ASCII, as most are, and start over if it is not.
     this.long(text.length);
-    this.#room(text.length);
-    // Most strings are ASCII, and copying them is several times as fast as a call to TextEncoder.
-    for (let at = 0; at < text.length; at++) {
-      const code = text.charCodeAt(at);
-      if (code > 127) {
-        this.#length = start;
-        return this.sized(utf8Encode(text));
-      }
-      this.#bytes[this.#length++] = code;
-    }
+    if (this.#ascii(text)) return;
+    this.#position = this.#start + lengthBefore;
+    this.sized(utf8Encode(text));
   }
 
+  /** Ends the writing. The result shares its buffer with those of other writers, so copy it to keep or transfer it. */
   written(): Uint8Array {
-    return this.#bytes.slice(0, this.#length);
+    if (this.#bytes.length === slabBytes) spare = { bytes: this.#bytes, view: this.#view, start: this.#position };
+    return this.#bytes.subarray(this.#start, this.#position);
+  }
+
+  /** Writes one byte per character. Returns false if the text is not ASCII. */
+  #ascii(text: string): boolean {
+    this.#room(text.length);
+    const start = this.#position;
+    this.#position += text.length;
+    if (text.length >= minNativeLength) return utf8EncodeInto(text, this.#bytes.subarray(start, this.#position)) === text.length;
+    for (let at = 0; at < text.length; at++) {
+      const code = text.charCodeAt(at);
+      if (code > 127) return false;
+      this.#bytes[start + at] = code;
+    }
+    return true;
   }
 
   #room(more: number): void {
-    if (this.#length + more <= this.#bytes.length) return;
-    const bytes = new Uint8Array(Math.max(this.#bytes.length * 2, this.#length + more));
-    bytes.set(this.#bytes);
+    if (this.#position + more <= this.#bytes.length) return;
+    const length = this.#position - this.#start;
+    const { bytes, view } = newSlab(Math.max(slabBytes, length * 2, length + more));
+    bytes.set(this.#bytes.subarray(this.#start, this.#position));
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer);
+    this.#view = view;
+    this.#start = 0;
+    this.#position = length;
   }
+}
+
+function newSlab(sizeBytes: number): Slab {
+  const bytes = new Uint8Array(sizeBytes);
+  return { bytes, view: new DataView(bytes.buffer), start: 0 };
 }

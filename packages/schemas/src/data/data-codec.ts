@@ -89,12 +89,13 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
     throw new InvalidSchemaError(`only a Protobuf schema has messages to choose from, and this one has type ${type}`);
   }
   const form = formOf(schema, effort);
+  const header = Uint8Array.of(0, id >> 24, id >> 16, id >> 8, id);
   return {
     recordName: () => form.recordName(),
     encode(json) {
       const data = form.encode(json);
       const record = new Uint8Array(headerSize + data.length);
-      new DataView(record.buffer).setInt32(1, id);
+      record.set(header);
       record.set(data, headerSize);
       return record;
     },
@@ -136,7 +137,7 @@ export function schemaLengthOf({ text, references, competingVersions = [] }: Sto
 /** Returns the schema id from a record's header, or null if the record has no such header. */
 export function schemaIdOf(record: Uint8Array): number | null {
   if (record.length < headerSize || record[0] !== 0) return null;
-  return new DataView(record.buffer, record.byteOffset).getInt32(1);
+  return ((record[1] ?? 0) << 24) | ((record[2] ?? 0) << 16) | ((record[3] ?? 0) << 8) | (record[4] ?? 0);
 }
 
 const forms: Readonly<Record<SchemaType, (schema: StoredSchema, imports: Imports, effort: Effort) => DataForm>> = {

@@ -4,7 +4,7 @@
  *
  * It also keeps the order of properties, although JavaScript objects list keys such as "404" first.
  */
-import { endOfJsonToken, jsonSyntaxBytes, limitTable, skipJsonSpace } from '@jackdaw/base';
+import { endOfJsonToken, isJsonSpace, JsonByte, jsonSyntaxBytes, limitTable, skipJsonSpace } from '@jackdaw/base';
 import { maxDecodedLength, maxQuickDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
 import { DataLimitError, InvalidDataError } from './invalid-data-error.ts';
 import { NumberLiteral, type JsonNumber } from './json-number.ts';
@@ -12,29 +12,70 @@ import { NumberLiteral, type JsonNumber } from './json-number.ts';
 /** The maximum nesting depth of objects and arrays, which keeps recursive functions from overflowing the stack. */
 export const maxLevels = limitTable.schemaDepth.value;
 
+const { quote, backslash, colon, comma, openBrace, closeBrace, openBracket, closeBracket } = JsonByte;
+const minus = 0x2d;
+
 const maxDigits = limitTable.numberDigits.value;
 /** The maximum number of digits in a number's exponent. Up to this length, arithmetic on exponents is exact in a double. */
 const maxExponentDigits = 15;
 
-/** Finds every number that a double might not reproduce: a long one, an exponent, a trailing zero or a tiny fraction. */
-const fragileNumber = /[\d.]{16}|\d[eE][+-]?\d+(?:[\s,\]}]|$)|\.\d*0(?:[\s,\]}]|$)|\.0{6}/;
-/** Finds the keys that an object would move to the front. Their digits may be escaped. */
-const numericKey = /"\d+"\s*:|\\u003\d/;
+/** Matches every literal that a double might not reproduce: a long one, an exponent, a trailing zero or a tiny fraction. */
+const fragileNumber = /[\d.]{16}|[eE]|\.\d*0$|\.0{6}/;
 /** A hidden property of a parsed object with numeric keys, which lists all its keys in their original order. */
 const keyOrder = Symbol('keyOrder');
-const manyBrackets = new RegExp(`^(?:[^[{]*[[{]){${maxLevels + 1}}`);
 
 /** Parses JSON and keeps the digits of its numbers. Throws an {@link InvalidDataError} for invalid JSON. */
 export function parseExactJson(text: string): unknown {
   try {
     const value: unknown = JSON.parse(text);
-    if (manyBrackets.test(text)) checkLevels(value);
-    if (!fragileNumber.test(text) && !numericKey.test(text)) return value;
+    if (isParsedExactly(text)) return value;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     throw new InvalidDataError(`not JSON: ${error.message}`);
   }
   return new ExactReader(text).value(0);
+}
+
+/** Whether `JSON.parse` preserves the numbers and the key order of a valid text, whose nesting must also be within the limit. */
+function isParsedExactly(text: string): boolean {
+  let level = 0;
+  /** Whether the last string could be a key that an object moves to the front. Its digits may be escaped. */
+  let mayBeNumeric = false;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === quote) {
+      const first = text.charCodeAt(at + 1);
+      mayBeNumeric = isDigit(first) || first === backslash;
+      at = closingQuoteOf(text, at);
+    } else if (code === colon) {
+      if (mayBeNumeric) return false;
+    } else if (code === openBrace || code === openBracket) {
+      if (++level > maxLevels) return false;
+    } else if (code === closeBrace || code === closeBracket) level--;
+    else if (isDigit(code) || code === minus) {
+      const start = at;
+      while (at + 1 < text.length && !isAfterNumber(text.charCodeAt(at + 1))) at++;
+      const literal = text.slice(start, at + 1);
+      if (fragileNumber.test(literal) && typeof numberOf(literal) !== 'number') return false;
+    }
+  }
+  return true;
+}
+
+function closingQuoteOf(text: string, openingQuote: number): number {
+  for (let at = text.indexOf('"', openingQuote + 1); ; at = text.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (text.charCodeAt(at - 1 - backslashes) === backslash) backslashes++;
+    if (backslashes % 2 === 0) return at;
+  }
+}
+
+function isDigit(code: number): boolean {
+  return code >= 0x30 && code <= 0x39;
+}
+
+function isAfterNumber(code: number): boolean {
+  return code === comma || code === closeBrace || code === closeBracket || isJsonSpace(code);
 }
 
 /** Serializes a value as compact JSON, with the digits of its numbers. */
@@ -67,14 +108,15 @@ function jsonText(value: unknown, count: (length: number) => void): string {
     count(1 + Math.max(1, value.length));
     return `[${value.map((item) => jsonText(item, count)).join(',')}]`;
   }
-  const properties = orderedEntries(value).filter(([, property]) => property !== undefined);
-  count(1 + Math.max(1, 2 * properties.length));
-  return `{${properties.map(([name, property]) => `${jsonText(name, count)}:${jsonText(property, count)}`).join(',')}}`;
-}
-
-function orderedEntries(object: object): (readonly [string, unknown])[] {
-  const keys = (object as { readonly [keyOrder]?: readonly string[] })[keyOrder];
-  return keys?.map((key) => [key, (object as Record<string, unknown>)[key]]) ?? Object.entries(object);
+  let text = '';
+  for (const name of (value as { readonly [keyOrder]?: readonly string[] })[keyOrder] ?? Object.keys(value)) {
+    const property = (value as Record<string, unknown>)[name];
+    if (property === undefined) continue;
+    count(2);
+    text += `${text === '' ? '{' : ','}${jsonText(name, count)}:${jsonText(property, count)}`;
+  }
+  count(text === '' ? 2 : 1);
+  return text === '' ? '{}' : `${text}}`;
 }
 
 function orderedObject(entries: readonly (readonly [string, unknown])[]): object {
@@ -90,14 +132,6 @@ function scalarText(value: unknown): string {
   // Use exponent notation, so that an inexact number does not look like an exact integer.
   if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential();
   return JSON.stringify(value) ?? 'null';
-}
-
-function checkLevels(root: unknown): void {
-  let level = [root];
-  for (let depth = 0; level.length > 0; depth++) {
-    if (depth > maxLevels) throw nestedTooDeeply();
-    level = level.flatMap((value) => (typeof value === 'object' && value !== null ? Object.values<unknown>({ ...value }) : []));
-  }
 }
 
 function nestedTooDeeply(): InvalidDataError {
@@ -116,8 +150,6 @@ class ExactReader {
   }
 
   value(level: number, token = this.#token()): unknown {
-    // Check the nesting depth here too. `checkLevels` inspects the result of `JSON.parse`, which lacks any value that a duplicate
-    // key has replaced.
     if (level > maxLevels) throw nestedTooDeeply();
     if (token === '[') return this.#items(']', (first) => this.value(level + 1, first));
     if (token !== '{') return /^[-\d]/.test(token) ? numberOf(token) : JSON.parse(token);
