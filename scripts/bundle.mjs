@@ -12,7 +12,7 @@ import { createHash } from 'node:crypto';
 import { build } from 'esbuild';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { bundle, codeCache, idLength, readCache } from '../packages/cli/bin/bundle.js';
+import { bundle, codeCaches, idLength, readCache } from '../packages/cli/bin/bundle.js';
 import { compiledPath } from '../packages/cli/bin/freshness.js';
 import { bundleQueue } from './bundle-queue.mjs';
 import { writeDeclarations } from './declarations.mjs';
@@ -203,8 +203,8 @@ async function bundleCli(otherParts) {
   makeCodeCache();
   // The other inputs are the entry module and the modules that the patches make up.
   const inputs = Object.keys(metafile.inputs).filter((path) => !/^(<stdin>|late:|binding:)/.test(path));
-  const cache = ['packages/cli/dist/jackdaw.cache'].filter((path) => existsSync(root + path));
-  return { inputs: [...inputs, 'packages/cli/bin/bundle.js'], outputs: [projectPath(bundle), ...cache, ...prebuilds] };
+  const caches = Object.values(codeCaches).filter(existsSync).map(projectPath);
+  return { inputs: [...inputs, 'packages/cli/bin/bundle.js'], outputs: [projectPath(bundle), ...caches, ...prebuilds] };
 }
 
 /** The code cache is optional and only speeds up startup. */
@@ -292,7 +292,8 @@ async function buildAll() {
     return;
   }
   // Only the Node.js release that made a code cache can use it. Removing another release's cache makes the CLI's part stale.
-  if (existsSync(bundle) && readCache(readFileSync(bundle, 'latin1')) === undefined) rmSync(codeCache, { force: true });
+  if (existsSync(bundle) && readCache(readFileSync(bundle, 'latin1'), 'broker') === undefined)
+    for (const path of Object.values(codeCaches)) rmSync(path, { force: true });
   const parts = await Promise.all([forModules, part('cli', () => bundleCli(forModules)), part('types', writeDeclarations)]);
   const files = [...parts[0].flat(), ...parts[1], ...parts[2], stamped('packages/schemas/NOTICE')];
   const licenses = 'packages/cli/dist/licenses.txt';

@@ -1,6 +1,7 @@
-// Creates packages/cli/dist/jackdaw.cache, the V8 code cache of the bundle (scripts/bundle.mjs). V8 compiles most functions
-// lazily, so a cache made before the code has run would be nearly empty. This script therefore starts and stops a broker in a
-// temporary directory first, as `jackdaw server start` does.
+// Creates the V8 code caches of the bundle (scripts/bundle.mjs). V8 compiles most functions lazily, so a cache made before the
+// code has run would be nearly empty. This script therefore starts and stops a broker in a temporary directory first, as `jackdaw
+// server start` does. Meanwhile it runs again with the broker's address, and makes the cache of the client commands.
+import { spawn } from 'node:child_process';
 import { mkdtempSync, renameSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { createServer } from 'node:net';
@@ -8,7 +9,7 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import v8 from 'node:v8';
-import { codeCache, loadBundle } from '../packages/cli/bin/bundle.js';
+import { codeCaches, loadBundle } from '../packages/cli/bin/bundle.js';
 
 const limitMs = 30_000;
 const pollMs = 50;
@@ -23,16 +24,16 @@ async function freePort() {
 }
 
 /**
- * Starts a broker, and stops it once it is serving.
+ * Starts a broker, and stops it once it has served the client commands.
  * @param {import('../packages/cli/bin/bundle.js').BundleExports['main']} main
  * @param {string} directory
  */
 async function runBroker(main, directory) {
-  const [port, adminPort] = await Promise.all([freePort(), freePort()]);
-  let isStopping = false;
+  const [kafkaPort, port, adminPort] = await Promise.all([freePort(), freePort(), freePort()]);
+  let isReady = false;
   const settings = [
     'node.id=1',
-    `listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:${port}`,
+    `listeners=PLAINTEXT://127.0.0.1:${kafkaPort},CONTROLLER://127.0.0.1:${port}`,
     `controller.quorum.voters=1@127.0.0.1:${port}`,
     `log.dirs=${directory}`,
     `admin.port=${adminPort}`,
@@ -40,7 +41,15 @@ async function runBroker(main, directory) {
   const running = main(['server', 'start', '--quiet', ...settings.flatMap((setting) => ['--set', setting])]);
   const poll = setInterval(() => {
     get(`http://127.0.0.1:${adminPort}/health/ready`, { agent: false }, (response) => {
-      if (response.resume().statusCode === 200 && !isStopping) isStopping = process.emit('SIGTERM');
+      if (response.resume().statusCode !== 200 || isReady) return;
+      isReady = true;
+      // The commands must not find the user's settings, such as a saved login.
+      const env = { ...process.env, XDG_CONFIG_HOME: directory, XDG_STATE_HOME: directory };
+      const client = spawn(process.execPath, [import.meta.filename, `127.0.0.1:${kafkaPort}`], { env, stdio: 'ignore' });
+      client.on('close', (code) => {
+        if (code !== 0) process.exitCode = 1;
+        process.emit('SIGTERM');
+      });
     }).on('error', () => undefined);
   }, pollMs);
   const exitCode = await running;
@@ -48,14 +57,29 @@ async function runBroker(main, directory) {
   if (exitCode !== 0) throw new Error(`the broker ended with exit code ${exitCode}`);
 }
 
-const directory = mkdtempSync(join(tmpdir(), 'jackdaw-code-cache-'));
+/**
+ * @param {import('../packages/cli/bin/bundle.js').BundleExports['main']} main
+ * @param {string} address
+ */
+async function runClientCommands(main, address) {
+  for (const command of ['topic create warm', 'topic list', 'produce warm --value a', 'consume warm --from-beginning --exit']) {
+    const exitCode = await main([...command.split(' '), '--bootstrap-server', address]);
+    if (exitCode !== 0) throw new Error(`${command} ended with exit code ${exitCode}`);
+  }
+}
+
+const address = process.argv[2];
 setTimeout(() => process.exit(1), limitMs).unref();
 // A broker changes V8's flags (packages/cli/src/heap), but a code cache is valid only for the flags that it was created with.
 v8.setFlagsFromString = () => undefined;
-const { exports, cacheHeader, script } = loadBundle({ withCache: false });
-process.on('exit', () => exports.systemFiles().removeTree(directory));
-await runBroker(exports.main, directory);
+const { exports, cacheHeader, script } = loadBundle(null);
+if (address === undefined) {
+  const directory = mkdtempSync(join(tmpdir(), 'jackdaw-code-cache-'));
+  process.on('exit', () => exports.systemFiles().removeTree(directory));
+  await runBroker(exports.main, directory);
+} else await runClientCommands(exports.main, address);
+const codeCache = codeCaches[address === undefined ? 'broker' : 'client'];
 const temporary = `${codeCache}.${process.pid}.tmp`;
 writeFileSync(temporary, Buffer.concat([Buffer.from(cacheHeader, 'latin1'), script.createCachedData()]));
 renameSync(temporary, codeCache);
-process.exit(0);
+process.exit();

@@ -13,8 +13,16 @@ const { Script } = require('node:vm');
  */
 
 const bundle = path.join(__dirname, '../dist/jackdaw.cjs');
-/** The bytecode cache file: a {@link cacheHeader} followed by the output of `createCachedData`. */
-const codeCache = path.join(__dirname, '../dist/jackdaw.cache');
+/**
+ * The bytecode cache files, each a {@link cacheHeader} followed by the output of `createCachedData`. V8 loads all of a cache at
+ * once, so commands that run no broker have their own, without the broker's bytecode.
+ */
+const codeCaches = {
+  broker: path.join(__dirname, '../dist/jackdaw.cache'),
+  client: path.join(__dirname, '../dist/jackdaw-client.cache'),
+};
+/** @typedef {keyof typeof codeCaches} CacheName */
+
 /** An installed package and the image have no build scripts. */
 const isClone = existsSync(path.join(__dirname, '../../../scripts/bundle.mjs'));
 
@@ -29,7 +37,8 @@ const idLength = 72;
  * @returns {Promise<Pick<BundleExports, 'main'>>}
  */
 async function loadCli() {
-  const cli = usesModules() ? await import('../dist/src/main.js') : loadFreshBundle();
+  const cache = process.argv[2] === 'server' ? 'broker' : 'client';
+  const cli = usesModules() ? await import('../dist/src/main.js') : loadFreshBundle(cache);
   if (cli !== null) return cli;
   const hint = existsSync(path.join(__dirname, '../../../node_modules/esbuild'))
     ? 'fix the error above; if it names a missing package, run `npm ci` in the clone'
@@ -47,28 +56,34 @@ function usesModules() {
   return Boolean(process.env.NODE_V8_COVERAGE) && require('./freshness.js').areModulesFresh();
 }
 
-/** Returns the bundle's exports, or null if it is not built. In a clone, first rebuilds it if the sources have changed. */
-function loadFreshBundle() {
+/**
+ * Returns the bundle's exports, or null if it is not built. In a clone, first rebuilds it if the sources have changed.
+ * @param {CacheName} cache
+ */
+function loadFreshBundle(cache = 'broker') {
   const changedMs = () => statSync(bundle, { throwIfNoEntry: false })?.ctimeMs;
   const beforeMs = changedMs();
   // Compile before the check, because a start takes about 50 ms more CPU in the other order.
-  const compiled = beforeMs === undefined ? null : compileBundle(true);
+  const compiled = beforeMs === undefined ? null : compileBundle(cache);
   if (isClone && !require('./freshness.js').refreshBundle()) return null;
-  if (isClone && changedMs() !== beforeMs) return loadBundle().exports;
+  if (isClone && changedMs() !== beforeMs) return loadBundle(cache).exports;
   return compiled === null ? null : evaluate(compiled.script);
 }
 
-/** Compiles and evaluates the bundle, without checking that it is fresh. */
-function loadBundle({ withCache = true } = {}) {
-  const compiled = compileBundle(withCache);
+/**
+ * Compiles and evaluates the bundle, without checking that it is fresh.
+ * @param {CacheName | null} cache
+ */
+function loadBundle(cache = 'broker') {
+  const compiled = compileBundle(cache);
   return { ...compiled, exports: evaluate(compiled.script) };
 }
 
-/** @param {boolean} withCache */
-function compileBundle(withCache) {
+/** @param {CacheName | null} cache */
+function compileBundle(cache) {
   // The build guarantees ASCII, so reading as latin1 avoids decoding and lets V8 use the bytes directly.
   const source = readFileSync(bundle, 'latin1');
-  const cachedData = withCache ? readCache(source) : undefined;
+  const cachedData = cache === null ? undefined : readCache(source, cache);
   const script = new Script(source, { filename: bundle, cachedData });
   return { cacheHeader: cacheHeader(source), script, isCached: cachedData !== undefined && script.cachedDataRejected === false };
 }
@@ -98,10 +113,11 @@ function cacheHeader(source) {
 /**
  * Bytecode that belongs to this source and this Node.
  * @param {string} source
+ * @param {CacheName} cache
  */
-function readCache(source) {
+function readCache(source, cache) {
   try {
-    const bytes = readFileSync(codeCache);
+    const bytes = readFileSync(codeCaches[cache]);
     const header = cacheHeader(source);
     if (bytes.toString('latin1', 0, header.length) === header) return bytes.subarray(header.length);
   } catch {
@@ -110,4 +126,4 @@ function readCache(source) {
   return undefined;
 }
 
-module.exports = { bundle, codeCache, idLength, loadBundle, loadCli, loadFreshBundle, readCache };
+module.exports = { bundle, codeCaches, idLength, loadBundle, loadCli, loadFreshBundle, readCache };

@@ -28,9 +28,9 @@ test('in a clone that has not been built, the command says how to build it', (co
 });
 
 /** Loads the bundle from the given directory in a new process, and returns whether its bytecode cache was used. */
-function isCachedIn(directory: string, flags: readonly string[] = []): boolean {
+function isCachedIn(directory: string, flags: readonly string[] = [], cache = 'broker'): boolean {
   const code = `import { loadBundle } from ${JSON.stringify(pathToFileURL(join(directory, 'bin/bundle.js')).href)};
-const { exports, isCached } = loadBundle();
+const { exports, isCached } = loadBundle('${cache}');
 process.stdout.write(typeof exports.main + isCached);`;
   const args = [...flags, '--input-type=module', '--eval', code];
   const output = execFileSync(process.execPath, args, { encoding: 'utf8' });
@@ -41,6 +41,7 @@ process.stdout.write(typeof exports.main + isCached);`;
 test('the bytecode cache is used when it matches, and ignored otherwise', (context) => {
   const cli = fileURLToPath(new URL('..', binaries));
   assert.equal(isCachedIn(cli), true, 'run npm run build');
+  assert.equal(isCachedIn(cli, [], 'client'), true);
   assert.equal(isCachedIn(cli, ['--no-opt']), false, 'a process with other flags of V8');
   const copy = mkdtempSync(join(tmpdir(), 'jackdaw-one-file-'));
   context.after(() => rmSync(copy, { recursive: true }));
