@@ -57,6 +57,8 @@ interface InputRecord {
 /** Encodes a record's key and value. Throws a UsageError that names the field that does not match the schema. */
 export type Encode = <T extends InputRecord>(record: T) => T;
 
+const allocatePooled = (sizeBytes: number): Buffer => Buffer.allocUnsafe(sizeBytes);
+
 /** Returns the record encoder, or null if no schema was specified. */
 export async function schemaEncoder(context: Context, topic: string, args: SchemaArguments): Promise<Encode | null> {
   const usesAvroJsonEncoding = args['avro-json-encoding'];
@@ -87,7 +89,7 @@ export async function schemaEncoder(context: Context, topic: string, args: Schem
       throw new UsageError(`the ${part} is not valid UTF-8`, 'convert the input to UTF-8, for example with iconv');
     }
     try {
-      return codec.encode(parseExactJson(typeof data === 'string' ? data.toWellFormed() : utf8Decode(data)));
+      return codec.encode(parseExactJson(typeof data === 'string' ? data.toWellFormed() : utf8Decode(data)), allocatePooled);
     } catch (error) {
       if (!(error instanceof Error) || error.name !== 'InvalidDataError') throw error;
       throw new UsageError(`the ${part} does not match its schema: ${error.message}`);

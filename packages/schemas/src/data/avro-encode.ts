@@ -152,7 +152,11 @@ class Encoder {
     write: (item: unknown, key: Key) => void,
   ): void {
     if (count > 0) this.out.long(count);
-    for (const [key, item] of entries) this.#at(key, () => write(item, key));
+    for (const [key, item] of entries) {
+      this.#enter(key);
+      write(item, key);
+      this.#path.pop();
+    }
     this.out.byte(0);
   }
 
@@ -161,7 +165,10 @@ class Encoder {
     for (const field of fields) {
       const isGiven = Object.hasOwn(value, field.name);
       if (isGiven) givenCount++;
-      this.#at(field.name, () => (isGiven ? this.write(field.schema, value[field.name]) : this.#default(field)));
+      this.#enter(field.name);
+      if (isGiven) this.write(field.schema, value[field.name]);
+      else this.#default(field);
+      this.#path.pop();
     }
     const keys = Object.keys(value);
     if (keys.length === givenCount) return;
@@ -199,10 +206,8 @@ class Encoder {
     this.write(branch, wrappedIndex < 0 ? value : (value as Record<string, unknown>)[labelOf(branch)]);
   }
 
-  #at(part: string | number, write: () => void): void {
+  #enter(part: string | number): void {
     if (this.#path.push(part) > maxLevels) throw new InvalidDataError(`the data is nested deeper than ${maxLevels} levels`);
-    write();
-    this.#path.pop();
   }
 
   #object(value: unknown): Readonly<Record<string, unknown>> {

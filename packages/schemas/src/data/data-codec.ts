@@ -64,8 +64,11 @@ export function isSameSchema(a: StoredSchema, b: StoredSchema): boolean {
  * Converts between records and JSON. Parse that JSON with {@link parseExactJson} to keep its numbers exact.
  */
 export interface DataCodec {
-  /** Returns the encoded record, including its header. Throws an {@link InvalidDataError} that names the invalid field. */
-  encode(json: unknown): Uint8Array;
+  /**
+   * Returns the encoded record, including its header. Throws an {@link InvalidDataError} that names the invalid field. `allocate`
+   * can take the result from a pool, which is much faster than giving it a buffer of its own.
+   */
+  encode(json: unknown, allocate?: (sizeBytes: number) => Uint8Array): Uint8Array;
   /**
    * Decodes a record. Invalid data throws only {@link InvalidDataError}. The result can contain numbers that only
    * {@link exactJsonText} and {@link limitedJsonText} serialize.
@@ -92,9 +95,9 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
   const header = Uint8Array.of(0, id >> 24, id >> 16, id >> 8, id);
   return {
     recordName: () => form.recordName(),
-    encode(json) {
+    encode(json, allocate = (sizeBytes) => new Uint8Array(sizeBytes)) {
       const data = form.encode(json);
-      const record = new Uint8Array(headerSize + data.length);
+      const record = allocate(headerSize + data.length);
       record.set(header);
       record.set(data, headerSize);
       return record;
