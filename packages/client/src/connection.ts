@@ -214,9 +214,28 @@ export class Connection {
     return decodeResponse(api, version, frame);
   }
 
-  /** Sends a request that has no response (Produce with acks=0). */
-  sendOnly<Draft>(api: Api<Draft, unknown>, draft: Draft, options: CallOptions = {}): void {
+  /**
+   * Sends a request that has no response (Produce with acks=0). If the socket's buffer is full, returns a promise that resolves
+   * once the request has left this process, so that a slow broker slows the sender down.
+   */
+  sendOnly<Draft>(api: Api<Draft, unknown>, draft: Draft, options: CallOptions = {}): Promise<void> | null {
     this.#write(api, this.#expectVersion(api, options), draft);
+    if (this.#socket.writableNeedDrain !== true) return null;
+    const { timeoutMs = this.#options.requestTimeoutMs } = options;
+    const message = `${this.address} did not accept ${apiNameOf(api)} within ${timeoutMs} ms`;
+    return new Promise((resolve, reject) => {
+      const timer = this.#options.platform.scheduler.setTimer(timeoutMs, () => {
+        this.#end(new ConnectionError(this.address, message));
+        // A socket that is being closed would otherwise keep waiting to flush.
+        this.#socket.destroy();
+      });
+      this.#socket.write(new Uint8Array(0), (error) => {
+        timer.cancel();
+        // Node reports no error for a write that `destroy` has cut short.
+        if (!error && this.#socket.destroyed !== true) resolve();
+        else reject(this.#closedBy ?? new ConnectionError(this.address, `${this.address}: ${error?.message}`, { cause: error }));
+      });
+    });
   }
 
   /** Closes the socket once all in-flight requests have completed. */

@@ -15,12 +15,16 @@ export interface Address {
 export interface BrokerSocket {
   /** Whether `end` has been called. */
   readonly writableEnded: boolean;
+  /** Whether much of the written data is still in this process. */
+  readonly writableNeedDrain?: boolean;
+  readonly destroyed?: boolean;
   on(event: 'data', listener: (chunk: Buffer) => void): unknown;
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'close', listener: () => void): unknown;
   cork(): void;
   uncork(): void;
-  write(chunk: Uint8Array): unknown;
+  /** `written` is called once the operating system has taken the chunk. The client passes it only if `writableNeedDrain`. */
+  write(chunk: Uint8Array, written?: (error?: Error | null) => void): unknown;
   /** Flushes all written data, even if corked, half-closes the socket, and then calls the listener. */
   end(ended: () => void): unknown;
   destroy(): unknown;

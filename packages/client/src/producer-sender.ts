@@ -319,7 +319,8 @@ export class ProducerSender {
       const limit = this.#versionLimit(request.hasTopicIds);
       if (options.acks === 0) {
         const connection = await cluster.connectionTo(leader, this.lane);
-        connection.sendOnly(apis.produce, request.draft, limit);
+        const writing = connection.sendOnly(apis.produce, request.draft, { ...limit, timeoutMs: options.requestTimeoutMs });
+        if (writing !== null) await writing;
         for (const batch of batches) this.#settle(batch, undefined);
         return;
       }

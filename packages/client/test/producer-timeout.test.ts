@@ -35,3 +35,27 @@ test('a delivery timeout names the errors that were retried', async (context) =>
   });
   await producer.close();
 });
+
+test('with acks=0, a record that the broker does not read is not reported as sent', async (context) => {
+  const broker = await startFakeBroker(({ header, respond, socket }) => {
+    if (header.apiKey === ApiKey.ApiVersions) respond({ errorCode: 0, apiKeys, throttleTimeMs: 0 });
+    else if (header.apiKey === ApiKey.Metadata) {
+      const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1], offlineReplicas: [] }];
+      respond({ brokers: [{ nodeId: 1, host: '127.0.0.1', port: broker.port }], topics: [{ ...topic, partitions }] });
+    } else {
+      socket.pause();
+      onPaused();
+    }
+    return true;
+  });
+  const { promise: paused, resolve: onPaused } = Promise.withResolvers<void>();
+  const cluster = await Cluster.connect({ bootstrapServers: broker.address });
+  context.after(() => Promise.all([cluster.close(), broker.close()]));
+  const timeouts = { deliveryTimeoutMs: 2_000, requestTimeoutMs: 2_000 };
+  const producer = new Producer(cluster, { acks: 0, maxRecordSizeBytes: Infinity, ...timeouts });
+  await producer.send({ topic: 't', value: new Uint8Array(100_000) });
+  await paused;
+  // The record is larger than the operating system's socket buffers.
+  await assert.rejects(producer.send({ topic: 't', value: new Uint8Array(64 * 1024 * 1024) }), /did not accept Produce within/);
+  await producer.close();
+});

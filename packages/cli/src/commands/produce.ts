@@ -381,7 +381,7 @@ interface Sending {
 
 async function sendAll(context: Context, producer: ProduceSink, sending: Sending): Promise<ExitCode> {
   const { source, inspect, topic, isSync, rate } = sending;
-  const { signal } = context;
+  const { out, signal } = context;
   const window = new SendWindow(producer, {
     ...(isSync && { maxRecords: 1 }),
     onDelivered: (delivery) => printDelivery(context, delivery),
@@ -396,6 +396,8 @@ async function sendAll(context: Context, producer: ProduceSink, sending: Sending
         if (inspecting !== null) await inspecting;
         window.send(input.record, input.line);
         if (window.isFull) await window.waitForRoom();
+        // With -o json, each acknowledgement prints a line, and a slow reader must not make them pile up.
+        if (out.isPending) await out.flush(signal);
         if (rate !== undefined) await keepRate(window.sent, rate, startMs);
         if (window.failure !== undefined || signal.aborted) return;
       }
