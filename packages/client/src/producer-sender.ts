@@ -319,7 +319,8 @@ export class ProducerSender {
       const limit = this.#versionLimit(request.hasTopicIds);
       if (options.acks === 0) {
         const connection = await cluster.connectionTo(leader, this.lane);
-        connection.sendOnly(apis.produce, request.draft, limit);
+        const writing = connection.sendOnly(apis.produce, request.draft, { ...limit, timeoutMs: options.requestTimeoutMs });
+        if (writing !== null) await writing;
         for (const batch of batches) this.#settle(batch, undefined);
         return;
       }
@@ -419,7 +420,7 @@ export class ProducerSender {
     const rest = records.filter((record, index) => {
       if (records.length > 1 && !messages.has(index)) return true;
       this.#setup.onReleased(record.sizeBytes);
-      record.reject(new KafkaError(error.code, messages.get(index) ?? error.message));
+      record.listener.reject(new KafkaError(error.code, messages.get(index) ?? error.message));
       return false;
     });
     const half = rest.length < records.length ? rest.length : rest.length >> 1;

@@ -64,8 +64,11 @@ export function isSameSchema(a: StoredSchema, b: StoredSchema): boolean {
  * Converts between records and JSON. Parse that JSON with {@link parseExactJson} to keep its numbers exact.
  */
 export interface DataCodec {
-  /** Returns the encoded record, including its header. Throws an {@link InvalidDataError} that names the invalid field. */
-  encode(json: unknown): Uint8Array;
+  /**
+   * Returns the encoded record, including its header. Throws an {@link InvalidDataError} that names the invalid field. `allocate`
+   * can take the result from a pool, which is much faster than giving it a buffer of its own.
+   */
+  encode(json: unknown, allocate?: (sizeBytes: number) => Uint8Array): Uint8Array;
   /**
    * Decodes a record. Invalid data throws only {@link InvalidDataError}. The result can contain numbers that only
    * {@link exactJsonText} and {@link limitedJsonText} serialize.
@@ -89,12 +92,13 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
     throw new InvalidSchemaError(`only a Protobuf schema has messages to choose from, and this one has type ${type}`);
   }
   const form = formOf(schema, effort);
+  const header = Uint8Array.of(0, id >> 24, id >> 16, id >> 8, id);
   return {
     recordName: () => form.recordName(),
-    encode(json) {
+    encode(json, allocate = (sizeBytes) => new Uint8Array(sizeBytes)) {
       const data = form.encode(json);
-      const record = new Uint8Array(headerSize + data.length);
-      new DataView(record.buffer).setInt32(1, id);
+      const record = allocate(headerSize + data.length);
+      record.set(header);
       record.set(data, headerSize);
       return record;
     },
@@ -136,7 +140,7 @@ export function schemaLengthOf({ text, references, competingVersions = [] }: Sto
 /** Returns the schema id from a record's header, or null if the record has no such header. */
 export function schemaIdOf(record: Uint8Array): number | null {
   if (record.length < headerSize || record[0] !== 0) return null;
-  return new DataView(record.buffer, record.byteOffset).getInt32(1);
+  return ((record[1] ?? 0) << 24) | ((record[2] ?? 0) << 16) | ((record[3] ?? 0) << 8) | (record[4] ?? 0);
 }
 
 const forms: Readonly<Record<SchemaType, (schema: StoredSchema, imports: Imports, effort: Effort) => DataForm>> = {
