@@ -51,7 +51,7 @@ export const consolePages: readonly ConsolePage[] = [
   })),
   { route: 'topics/later/waiting', views: ['pending-records'], shows: /reminder/, subject: 'schedule' },
   { route: 'topics/dlq.mails/dead-letters', views: ['dead-letters'], shows: /1 dead letter/, subject: 'queue' },
-  { route: 'groups', views: ['groups'], shows: /billing\s+\d/, ...listOf('group') },
+  { route: 'groups', views: ['groups'], shows: /billing\s+Empty/, ...listOf('group') },
   { route: 'groups/billing', views: ['group'], shows: /coordinator: broker 1/, subject: 'group' },
   { route: 'groups/billing/unread?topic=orders&partition=0', views: ['unread-records'], shows: /first order/, subject: 'group' },
   { route: 'groups/mails', views: ['share-group'], shows: /share group/, subject: 'queue' },
