@@ -131,7 +131,8 @@ function Side({ current }: { current: string }) {
   const verdict = overview.value?.verdict;
   // On a phone, the navigation is one row that scrolls sideways.
   useEffect(() => {
-    document.querySelector('.side [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
+    const link = document.querySelector<HTMLElement>('.side [aria-current]');
+    link?.parentElement?.scrollTo({ left: link.offsetLeft - (innerWidth - link.offsetWidth) / 2 });
   }, [current]);
   return (
     <header class="side">
