@@ -4,13 +4,13 @@ import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { alterQuotas, commitOffsets, createAcls, setPassword, type Acl, type Cluster } from '@jackdaw/client';
+import { alterQuotas, commitOffsets, createAcls, GroupConsumer, setPassword, type Acl, type Cluster } from '@jackdaw/client';
 import { makeDirectory } from '@jackdaw/harness';
 import { Queue, RejectJobError, Worker } from '@jackdaw/queue';
 import { dataCodecOf } from '@jackdaw/schemas';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import type { Browser, Page } from 'playwright-core';
-import { noBrowser, openPage, startBrowser } from './browser.ts';
+import { defaultViewport, noBrowser, openPage, startBrowser } from './browser.ts';
 import { button, confirm, logIn, password, saveScreenshots, see } from './page-steps.ts';
 
 const options = { skip: noBrowser };
@@ -155,6 +155,46 @@ test('the only super user cannot be removed', options, async (t) => {
   await button(admin, 'Remove').click();
   await confirm(admin, 'Remove');
   await admin.getByRole('dialog').getByText('No super user could log in without the credentials of admin').waitFor();
+});
+
+test('the id of a finished job leads to an older job with that id that is still dead', options, async (t) => {
+  await cluster.createQueue('twins', { partitions: 1, idWindow: '1s' });
+  const queue = new Queue('twins', { brokers: cluster.bootstrapServers });
+  const worker = new Worker('twins', ({ data }) => (data === 'older' ? reject() : Promise.resolve()), connection());
+  t.after(() => Promise.all([queue.close(), worker.close()]));
+  await queue.add('older', { jobId: 'twin' });
+  await cluster.messages('dlq.twins', { count: 1 });
+  cluster.advanceTime('1m');
+  await queue.add('newer', { jobId: 'twin' });
+  await cluster.waitForQueue('twins');
+  await open('queues/twins?id=twin');
+  await page.getByRole('link', { name: 'An older job with this id', exact: true }).click();
+  await page.getByRole('region', { name: 'Job', exact: true }).getByText('"older"').waitFor();
+});
+
+test("a live reset's time fits on a phone, and the group's page shows the protection", options, async (t) => {
+  await cluster.createTopic('payments');
+  await cluster.produce('payments', ['one', 'two']);
+  await commitOffsets(client, 'payer', { offsets: [{ topic: 'payments', partition: 0, offset: 1 }] });
+  const consumer = new GroupConsumer(client, { groupId: 'payer', topics: ['payments'], autoCommit: false });
+  t.after(() => consumer.close());
+  await cluster.waitFor('the member', async () => (await consumer.poll(200)).length > 0);
+  await open('groups/payer');
+  await page.setViewportSize({ width: 390, height: 844 });
+  await button(page, 'Reset offsets').click();
+  await page.getByLabel('Reset to').selectOption('time');
+  const time = page.getByRole('dialog').getByLabel(/^Time \(/);
+  await time.fill('2026-01-01T12:34:56');
+  assert.ok(((await time.boundingBox())?.width ?? 0) > 280);
+  await page.setViewportSize(defaultViewport);
+  await page.getByLabel('Apply while the consumers run').check();
+  await button(page, 'Preview').click();
+  await button(page, 'Reset 1 offset').waitFor();
+  await saveScreenshots(page, 'reset');
+  await confirm(page, 'Reset 1 offset');
+  await cluster.waitFor('the replay', async () => (await consumer.poll(200)).some(({ offset }) => offset === 0));
+  await page.reload();
+  await see(page, /A live reset protects payments-0 until \d{4}-\d\d-\d\d \d\d:\d\d/);
 });
 
 test('a quota below one per second is not shown as zero', options, async () => {
