@@ -70,6 +70,8 @@ function startBroker(id: number): TestProcess {
     `listeners=PLAINTEXT://${kafkaAddress(id)},CONTROLLER://${controllerAddress(id)}`,
     `controller.quorum.voters=${ids.map((voter) => `${voter}@${controllerAddress(voter)}`).join(',')}`,
     `admin.port=${adminPort(id)}`,
+    // Otherwise the overview warns that all brokers run on one machine.
+    'jackdaw.health.accepted.risks=machine',
   ];
   return new TestProcess(brokerCommand({ settings, env: environmentWithout(/^(JACKDAW|KAFKA)_/) }), { name: `broker ${id}` });
 }
