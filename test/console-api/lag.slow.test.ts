@@ -25,7 +25,11 @@ after(() => tenants.stop());
 
 const hoursOf = (seconds: number | null | undefined): number => Math.round((seconds ?? Number.NaN) / 3_600);
 
-async function lastPoint(user: 'admin' | 'red', path: string, isReady: (point: ChartPoint) => boolean): Promise<ChartPoint> {
+async function lastPoint(
+  user: 'admin' | 'red' | 'blue',
+  path: string,
+  isReady: (point: ChartPoint) => boolean,
+): Promise<ChartPoint> {
   let point: ChartPoint | undefined;
   const poll = async (): Promise<boolean> => {
     point = (await tenants[user].console.get<ChartHistory>(path)).points.at(-1);
@@ -74,6 +78,7 @@ test('topics and groups that the user may not describe are left out of the lag a
   assert.equal(await blue.console.errorOf('GET', '/brokers/1/history'), '403 CLUSTER_AUTHORIZATION_FAILED');
   const lagSeenByBlue = async () =>
     (await blue.console.get<ChartHistory>('/topics/blue.orders/history')).points.map(({ lag }) => lag);
+  await lastPoint('blue', '/topics/blue.orders/history', () => true);
   assert.deepEqual(new Set(await lagSeenByBlue()), new Set([null]));
   const topicLagSeenByBlue = async () => [
     (await blue.console.get<TopicDetail>('/topics/blue.orders')).lag,
