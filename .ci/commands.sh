@@ -47,6 +47,14 @@ with_php() {
   "$@"
 }
 
+# with_peer_tools COMMAND...: installs the programs that the interface benchmark compares with, and GNU time, if they are missing.
+with_peer_tools() {
+  local name missing=()
+  for name in kcat jq redis-server time; do type -P "$name" >/dev/null || missing+=("$name"); done
+  ((${#missing[@]} == 0)) || apt_install "${missing[@]}"
+  "$@"
+}
+
 # with_mkfs COMMAND...: installs the tools that format XFS, ext4 and btrfs if they are missing.
 with_mkfs() {
   local missing=()

@@ -191,6 +191,8 @@ step "bench: idle state, short" 6 program dist/bench/idle-state/main.js --scale 
 step "bench: a sick broker, short" 3 program dist/bench/sick-broker/main.js --sides jackdaw --only hung-disk --clients jackdaw
 step "bench: lost writes, short" 6 program dist/bench/lost-writes/main.js --sides jackdaw --only slow-disk
 step "bench: jobs, short" 3 program dist/bench/jobs/main.js --jobs 2000 --rounds 1 --idle-seconds 1 --no-peer
+step "bench: interfaces, short" 6 with_peer_tools program dist/bench/interfaces/main.js --volume 0.01 --rounds 1 \
+  --only produce-keyed,consume-lines,copy,gateway-events,backup
 step "bench: tiered storage, short" 6 bash test/storage/run.sh seaweedfs node dist/bench/standalone/tier.js \
   --mb 64 --tail-seconds 2
 
@@ -215,6 +217,7 @@ step "bench: lost writes" 12 program dist/bench/lost-writes/main.js --sides jack
 step "bench: the failover chart" 4 program dist/bench/standalone/failover-picture.js /dev/null
 step "bench: restart after a crash" 4 program dist/bench/standalone/restart.js --partitions 100 --mib 64 --cycles 1
 step "bench: job lookups" 3 program dist/bench/jobs/main.js --lookup --jobs 20000 --rounds 1
+step "bench: every interface" 20 with_peer_tools program dist/bench/interfaces/main.js --volume 0.01 --rounds 1
 step "bench: lag and history" 4 program dist/bench/standalone/lag-history.js --topics 500 --groups 50 --samples 3
 step "bench: a mirror and MirrorMaker" 12 program dist/bench/standalone/mirror.js --mib 32 --warm-seconds 0 --rounds 1
 step "bench: a mirror's event loop stalls" 6 program dist/bench/standalone/mirror-stalls.js --topics 500 --limit-ms 100

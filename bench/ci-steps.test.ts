@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { programsOfStep, steps } from '../test/docs/ci-steps.ts';
 import { root } from '../test/docs/manual.ts';
+import { allRows, readPlan } from './interfaces/plan.ts';
 import { headlineWorks } from './rows/headline.ts';
 import { works } from './rows/table.ts';
 import { readCommandLine } from './run/command-line.ts';
@@ -43,6 +44,14 @@ test('every row and every headline workload belongs to a step', () => {
 
 test('a step runs the micro-benchmarks', () => {
   assert.ok(requests.some(({ mode, hasMicro }) => mode === 'quick' || (mode === 'run' && hasMicro)));
+});
+
+test('every row of the interface benchmark belongs to a step', () => {
+  const scheduled = new Set(callsOf('interfaces/main').flatMap((args) => readPlan(args).sections.flatMap(({ rows }) => rows)));
+  assert.deepEqual(
+    allRows.filter((row) => !scheduled.has(row)).map(({ name }) => name),
+    [],
+  );
 });
 
 test('every fault of the sick-broker benchmark belongs to a step', () => {

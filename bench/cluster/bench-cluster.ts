@@ -7,6 +7,7 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, createTopics, deleteTopics, type ClusterMetadata, type NewTopic } from '@jackdaw/client';
+import { nodeCodecs } from '@jackdaw/codecs';
 import { makeDirectory, removeDirectory, retryUntil, until } from '@jackdaw/harness';
 import { BenchError } from '../run/bench-error.ts';
 import { BrokerProcess } from './broker-process.ts';
@@ -114,7 +115,12 @@ export class BenchCluster {
 
   /** Returns the admin client, connecting on first use. It is closed with the cluster. */
   async admin(): Promise<Cluster> {
-    this.#admin ??= await Cluster.connect({ bootstrapServers: this.bootstrap, clientId: 'bench', ...this.encryption?.client });
+    this.#admin ??= await Cluster.connect({
+      bootstrapServers: this.bootstrap,
+      clientId: 'bench',
+      codecs: nodeCodecs,
+      ...this.encryption?.client,
+    });
     return this.#admin;
   }
 
@@ -138,18 +144,20 @@ export class BenchCluster {
   }
 
   /**
-   * Deletes the topics created so far, so that a long-running cluster does not fill the disk. Waits until their files are gone,
-   * because freeing gigabytes would delay the fsyncs of the next workload.
+   * Deletes the topics, by default all created so far, so that a long-running cluster does not fill the disk. Waits until their
+   * files are gone, because freeing gigabytes would delay the fsyncs of the next workload.
    */
-  async dropTopics(): Promise<void> {
-    if (this.#topics.size > 0) await deleteTopics(await this.admin(), [...this.#topics]);
-    await until('deleted topics leave the disk', () => !this.#hasTopicFiles(), { timeoutMs: deletionTimeoutMs, intervalMs: 100 });
-    this.#topics.clear();
+  async dropTopics(topics: readonly string[] = [...this.#topics]): Promise<void> {
+    if (topics.length > 0) await deleteTopics(await this.admin(), topics);
+    const dropped = new Set(topics);
+    const options = { timeoutMs: deletionTimeoutMs, intervalMs: 100 };
+    await until('deleted topics leave the disk', () => !this.#hasFilesOf(dropped), options);
+    for (const name of topics) this.#topics.delete(name);
   }
 
-  #hasTopicFiles(): boolean {
+  #hasFilesOf(topics: ReadonlySet<string>): boolean {
     const names = this.brokers.flatMap(({ nodeId }) => readdirSync(join(this.#directory, `node-${nodeId}`, 'data')));
-    return names.some((name) => this.#topics.has(/^(.+)-\d+(?:\.|$)/.exec(name)?.[1] ?? ''));
+    return names.some((name) => topics.has(/^(.+)-\d+(?:\.|$)/.exec(name)?.[1] ?? ''));
   }
 
   async whenInSync(topics: readonly string[]): Promise<void> {

@@ -20,7 +20,7 @@ export interface LaunchCommand {
  * The variables that configure Node, Java or the brokers are not inherited. They would distort measurements: loading extra CA
  * certificates alone can take an eighth of a node's startup time.
  */
-const configuringVariables = /^(NODE|JAVA|JDK|KAFKA|JACKDAW)_/;
+export const configuringVariables = /^(NODE|JAVA|JDK|KAFKA|JACKDAW)_/;
 
 export class BrokerProcess {
   readonly nodeId: number;

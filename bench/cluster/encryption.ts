@@ -15,6 +15,8 @@ export interface Encryption {
   readonly client: Pick<ClientOptions, 'tls'>;
   /** The path of the file to pass to Kafka's tools as `--command-config`. */
   readonly toolConfig: string;
+  /** The path of the certificate that clients must trust. */
+  readonly caFile: string;
 }
 
 export function makeEncryption(directory: string): Encryption {
@@ -26,7 +28,8 @@ export function makeEncryption(directory: string): Encryption {
     writeFileSync(path, text, { mode: 0o600 });
     return path;
   };
-  const trust = ['ssl.truststore.type=PEM', `ssl.truststore.location=${fileOf('ca.pem', authority.certificate)}`];
+  const caFile = fileOf('ca.pem', authority.certificate);
+  const trust = ['ssl.truststore.type=PEM', `ssl.truststore.location=${caFile}`];
   return {
     settings: [
       'listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT',
@@ -37,5 +40,6 @@ export function makeEncryption(directory: string): Encryption {
     ],
     client: { tls: { ca: authority.certificate } },
     toolConfig: fileOf('client.properties', ['security.protocol=SSL', ...trust, ''].join('\n')),
+    caFile,
   };
 }

@@ -10,6 +10,7 @@ import { probeFile } from '../measure/probe-link.ts';
 import { BenchError } from '../run/bench-error.ts';
 import { nodeSettings, type Side } from './side.ts';
 
+export const ownCheckout = fileURLToPath(new URL('../../../', import.meta.url));
 const binaries = new URL('../../../packages/cli/bin/', import.meta.url);
 export const jackdawProgram = fileURLToPath(new URL('jackdaw.js', binaries));
 /** The unbundled entry point, which lets a profile attribute time to packages. */
@@ -39,7 +40,7 @@ export const jackdawPageCache: Side = {
  * as "key=value", which take precedence over all others.
  */
 export function jackdawBaseline(directory: string | null, overrides: readonly string[]): Side {
-  const program = directory === null ? jackdawProgram : join(directory, 'packages/cli/bin/jackdaw.js');
+  const program = directory === null ? jackdawProgram : programOf(directory);
   const checkout = directory === null ? 'this checkout' : basename(directory);
   const isPageCache = overrides.includes('jackdaw.durability=page-cache');
   return {
@@ -53,6 +54,11 @@ export function jackdawBaseline(directory: string | null, overrides: readonly st
       return Promise.reject(new BenchError(`there is no ${program}`, 'clone the release, then npm ci and npm run build there'));
     },
   };
+}
+
+/** Returns the path of a checkout's `jackdaw` command. */
+export function programOf(checkout: string): string {
+  return join(checkout, 'packages/cli/bin/jackdaw.js');
 }
 
 function jackdawSide(

@@ -37,7 +37,7 @@ const name = 'jobs';
 
 export async function startBullMqJobs(): Promise<JobSystem> {
   const version = spawnSync('redis-server', ['--version'], { encoding: 'utf8' });
-  if (version.status !== 0) throw new MissingProgramError('redis-server is not installed', 'install Redis, or pass --no-peer');
+  if (version.status !== 0) throw new MissingProgramError('redis-server is not installed', 'install Redis');
   const { Queue, Worker } = loadBullMq();
   const directory = makeDirectory('bench');
   const [port] = await freePorts(1);

@@ -1,17 +1,21 @@
 /** `jackdaw/queue` with one broker. The broker and the queue have their default settings, so every write is fsynced. */
 import { execFile } from 'node:child_process';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Queue, Worker } from '@jackdaw/queue';
+import type * as QueueLibrary from '@jackdaw/queue';
 import { BenchCluster } from '../cluster/bench-cluster.ts';
-import { jackdaw, jackdawProgram } from '../cluster/jackdaw.ts';
+import { jackdawBaseline, ownCheckout, programOf } from '../cluster/jackdaw.ts';
 import type { BenchJob, JobSystem } from './job-system.ts';
 
 const name = 'jobs';
 
-export async function startJackdawJobs(): Promise<JobSystem & { readonly brokers: string }> {
-  const cluster = await BenchCluster.start(jackdaw, { nodes: 1, hasProbe: false });
+/** Uses the broker and the bundled library of a built checkout. */
+export async function startJackdawJobs(checkout = ownCheckout): Promise<JobSystem & { readonly brokers: string }> {
+  const { Queue, Worker } = createRequire(join(checkout, 'package.json'))('jackdaw/queue') as typeof QueueLibrary;
+  const cluster = await BenchCluster.start(jackdawBaseline(checkout, []), { nodes: 1, hasProbe: false });
   const brokers = cluster.bootstrap;
-  await promisify(execFile)(process.execPath, [jackdawProgram, 'queue', 'create', name, '-b', brokers]);
+  await promisify(execFile)(process.execPath, [programOf(checkout), 'queue', 'create', name, '-b', brokers]);
   const queue = new Queue<BenchJob>(name, { brokers });
   return {
     title: 'Jackdaw',

@@ -21,11 +21,7 @@ export async function runJobWorkloads(queue: BenchQueue, count: number): Promise
   };
   figures[`add, ${addsInFlight} in flight (jobs/s)`] = await rateOf(count, () => addEach(queue, count));
   figures['run a backlog, concurrency 20 (jobs/s)'] = await drainRate(queue, count, 20);
-  figures[`add ${bulkSize} at a time (jobs/s)`] = await rateOf(count, async () => {
-    for (let added = 0; added < count; added += bulkSize) {
-      await queue.addAll(Array.from({ length: Math.min(bulkSize, count - added) }, newJob));
-    }
-  });
+  figures[`add ${bulkSize} at a time (jobs/s)`] = await rateOf(count, () => addInBulk(queue, count));
   figures['run a backlog, concurrency 100 (jobs/s)'] = await drainRate(queue, count, 100);
   const fewer = Math.ceil(count / 10);
   await addEach(queue, fewer);
@@ -67,12 +63,18 @@ function newJob(): BenchJob {
   return { addedAtMs: performance.now(), text };
 }
 
-async function addEach(queue: BenchQueue, count: number): Promise<void> {
+export async function addEach(queue: BenchQueue, count: number): Promise<void> {
   let left = count;
   const addInTurn = async (): Promise<void> => {
     while (left-- > 0) await queue.add(newJob());
   };
   await Promise.all(Array.from({ length: addsInFlight }, addInTurn));
+}
+
+export async function addInBulk(queue: BenchQueue, count: number): Promise<void> {
+  for (let added = 0; added < count; added += bulkSize) {
+    await queue.addAll(Array.from({ length: Math.min(bulkSize, count - added) }, newJob));
+  }
 }
 
 /** Adds jobs on a fixed schedule. Latency counts from the scheduled time, so a stalled client cannot hide it. */
@@ -88,7 +90,7 @@ async function addPaced(queue: BenchQueue, count: number): Promise<void> {
 }
 
 /** Measures from the first job to the last, which leaves out the time to connect. */
-async function drainRate(queue: BenchQueue, count: number, concurrency: number): Promise<number> {
+export async function drainRate(queue: BenchQueue, count: number, concurrency: number): Promise<number> {
   let done = 0;
   let firstMs = 0;
   let onLast = (_rate: number): void => {};

@@ -80,12 +80,15 @@ export function writeProgram(language: Language, directory: string, bootstrap: r
  * Sets up a virtual environment and returns its interpreter. CLIENTS_VENV and CLIENTS_PYTHON work as in
  * test/clients/python/run.sh.
  */
-export function installPython(directory: string): string {
+export function installPython(
+  directory: string,
+  { requirement, module } = { requirement: 'confluent-kafka', module: 'confluent_kafka' },
+): string {
   const venv = process.env['CLIENTS_VENV'] ?? join(directory, 'venv');
   const python = join(venv, 'bin', 'python');
   if (!existsSync(python)) expectSuccess(process.env['CLIENTS_PYTHON'] ?? 'python3', ['-m', 'venv', venv]);
-  if (spawnSync(python, ['-c', 'import confluent_kafka']).status !== 0) {
-    expectSuccess(python, ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--retries=1', 'confluent-kafka']);
+  if (spawnSync(python, ['-c', `import ${module}`]).status !== 0) {
+    expectSuccess(python, ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--retries=1', requirement]);
   }
   return python;
 }
