@@ -1,12 +1,9 @@
-/** Gives each broker a modelled network volume, which delays, limits and counts its fsyncs (network-volume.c). */
-import { statSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { compileLibrary } from '../../test/faults/preload/compile.ts';
+/**
+ * Gives each broker a modelled network volume, which delays, limits and counts its fsyncs. Bandwidth and background write-back
+ * are not modelled.
+ */
+import { buildMisbehaviour, misbehave, struckOf, underMisbehaviour } from '../../test/faults/preload/misbehave.ts';
 import type { LaunchCommand } from './broker-process.ts';
-
-const source = fileURLToPath(new URL('../../../bench/cluster/network-volume.c', import.meta.url));
-const tallyFile = 'fsyncs';
 
 export interface NetworkVolume {
   readonly syncMs: number;
@@ -20,19 +17,14 @@ export const volumes = {
 
 export function onVolume(command: LaunchCommand, volume: NetworkVolume | undefined, nodeDirectory: string): LaunchCommand {
   if (volume === undefined) return command;
-  const environment = {
-    ...command.environment,
-    LD_PRELOAD: compileLibrary(source, nodeDirectory),
-    // I/O through io_uring would bypass the library.
-    UV_USE_IO_URING: '0',
-    VOLUME_SYNC_US: String(volume.syncMs * 1_000),
-    VOLUME_SYNCS_PER_S: String(volume.syncsPerSecond),
-    VOLUME_TALLY: join(nodeDirectory, tallyFile),
-  };
-  return { ...command, environment };
+  // The volume is the node's whole directory, so that it includes the fsyncs of the data directory itself.
+  const disk = { dataDir: nodeDirectory };
+  const { env } = underMisbehaviour(buildMisbehaviour(nodeDirectory), disk, { ...command, env: command.environment ?? {} });
+  misbehave(disk, [{ call: 'sync', delayMs: [volume.syncMs, volume.syncMs], maxPerSecond: volume.syncsPerSecond }]);
+  return { ...command, environment: env };
 }
 
 /** The number of fsyncs that a node has started, in all its runs. */
 export function syncCountOf(nodeDirectory: string): number {
-  return statSync(join(nodeDirectory, tallyFile)).size;
+  return struckOf({ dataDir: nodeDirectory });
 }

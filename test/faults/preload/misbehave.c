@@ -34,7 +34,7 @@ struct rule {
   uint32_t least_us;      /* of the delay */
   uint32_t most_us;
   _Atomic uint32_t struck;
-  uint32_t unused;
+  _Atomic uint32_t per_second; /* the most calls that start in a second; 0: no limit */
   char part[96];          /* of the path; empty: every file below the root */
 };
 
@@ -46,6 +46,7 @@ struct control {
 
 static constexpr uint64_t MAGIC = 0x3130454256414853ull;
 static constexpr size_t MAX_PATH = 4096;
+static constexpr int64_t SECOND = 1'000'000'000;
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 static char root[MAX_PATH];
@@ -98,8 +99,24 @@ static bool takes_one(struct rule *rule) {
   return false;
 }
 
+/*
+ * A token bucket, as a network volume has: returns how long a call must wait for its token. An idle bucket saves up 20 ms of its
+ * rate. `next_token_ns` is the time at which the next token is available, so a time in the future stands for a queue.
+ */
+static uint32_t token_wait_us(_Atomic int64_t *next_token_ns, uint32_t per_second) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  int64_t now_ns = (int64_t)now.tv_sec * SECOND + now.tv_nsec;
+  int64_t oldest_ns = now_ns - SECOND / 50;
+  int64_t seen_ns = atomic_load(next_token_ns), token_ns;
+  do token_ns = seen_ns > oldest_ns ? seen_ns : oldest_ns;
+  while (!atomic_compare_exchange_weak(next_token_ns, &seen_ns, token_ns + SECOND / per_second));
+  return token_ns > now_ns ? (uint32_t)((token_ns - now_ns) / 1000) : 0;
+}
+
 /* The error that the call must fail with, or 0; delays it when a rule says so. */
 static int misbehave(int fd, enum call call) {
+  static _Atomic int64_t next_token_ns[COUNT(control->rules)];
   char path[MAX_PATH];
   bool known = false;
   if (control == nullptr) return 0;
@@ -113,6 +130,9 @@ static int misbehave(int fd, enum call call) {
     atomic_fetch_add(&rule->struck, 1);
     uint32_t delay_us = rule->least_us;
     if (rule->most_us > rule->least_us) delay_us += draw() % (rule->most_us - rule->least_us);
+    /* Read once, because another process can clear the rule at any time. */
+    uint32_t per_second = atomic_load(&rule->per_second);
+    if (per_second > 0) delay_us += token_wait_us(&next_token_ns[i], per_second);
     /* Sleep in slices, so that removing the rule releases a call that hangs. */
     while (delay_us > 0 && atomic_load(&rule->call) == call) {
       uint32_t slice_us = delay_us < 50000 ? delay_us : 50000;
@@ -222,8 +242,6 @@ ALLOCATING(fallocate, off_t)
 ALLOCATING(fallocate64, off64_t)
 
 /* The wall clock ------------------------------------------------------------------------------------------------------------- */
-
-static constexpr int64_t SECOND = 1'000'000'000;
 
 static struct timespec shifted(struct timespec now) {
   int64_t offset = control == nullptr ? 0 : atomic_load(&control->clock_offset_ns);

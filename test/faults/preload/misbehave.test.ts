@@ -68,6 +68,17 @@ test('a rule delays a call', { skip }, () => {
   assert.ok(Number(outputOf(broker, script)[0]) >= 60);
 });
 
+test('a rule limits the rate of calls, and counts them', { skip }, () => {
+  const broker = brokerAt('limited');
+  misbehave(broker, [{ call: 'sync', maxPerSecond: 50 }]);
+  const script = `const a = fs.openSync(dir + '/a', 'w+'), began = performance.now();
+    for (let i = 0; i < 12; i++) fs.fsyncSync(a);
+    console.log(performance.now() - began);`;
+  // The first two calls start at once, and the other ten 20 ms apart.
+  assert.ok(Number(outputOf(broker, script)[0]) >= 199);
+  assert.equal(struckOf(broker), 12);
+});
+
 test('B19: the wall clock is shifted and the monotonic clock is not', { skip }, () => {
   const broker = brokerAt('clock');
   const hourMs = 3_600_000;

@@ -4,7 +4,6 @@
  */
 import { closeSync, existsSync, openSync, readSync, writeFileSync, writeSync } from 'node:fs';
 import { constants } from 'node:os';
-import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LaunchCommand } from '@jackdaw/harness';
 import type { BrokerLayout } from '../sides/side.ts';
@@ -12,12 +11,17 @@ import { compileLibrary, withLibrary } from './compile.ts';
 
 const source = fileURLToPath(new URL('../../../../test/faults/preload/misbehave.c', import.meta.url));
 
+/** Rules apply to the files below the data directory. The control file is beside it. */
+type Disk = Pick<BrokerLayout, 'dataDir'>;
+
 export interface Rule {
   readonly call: 'write' | 'sync' | 'read';
   /** The error that the call fails with. If omitted, the call is only delayed. */
   readonly error?: 'EIO' | 'ENOSPC';
   /** The range from which each call's delay is drawn. */
   readonly delayMs?: readonly [number, number];
+  /** Queues the calls that exceed this rate, as a network volume does. Unlimited by default. */
+  readonly maxPerSecond?: number;
   /** The probability that a matching call is affected. Defaults to 1. */
   readonly chance?: number;
   /** The maximum number of calls to affect. Unlimited by default. */
@@ -43,14 +47,14 @@ export function buildMisbehaviour(directory: string): string {
 }
 
 /** Returns the broker's command with the library preloaded. */
-export function underMisbehaviour(library: string, broker: BrokerLayout, command: LaunchCommand): LaunchCommand {
+export function underMisbehaviour(library: string, broker: Disk, command: LaunchCommand): LaunchCommand {
   const control = controlOf(broker);
   if (!existsSync(control)) writeFileSync(control, emptyControl());
   return withLibrary(command, library, { MISBEHAVE_ROOT: broker.dataDir, MISBEHAVE_CONTROL: control });
 }
 
 /** Replaces all rules, and resets the count that {@link struckOf} returns. */
-export function misbehave(broker: BrokerLayout, rules: readonly Rule[]): void {
+export function misbehave(broker: Disk, rules: readonly Rule[]): void {
   if (rules.length > maxRules) throw new RangeError(`${rules.length} rules; ${maxRules} are possible`);
   const file = openSync(controlOf(broker), 'r+');
   for (let i = 0; i < maxRules; i++) {
@@ -67,7 +71,7 @@ export function misbehave(broker: BrokerLayout, rules: readonly Rule[]): void {
 }
 
 /** Returns the number of calls affected since the rules were set. */
-export function struckOf(broker: BrokerLayout): number {
+export function struckOf(broker: Disk): number {
   const file = openSync(controlOf(broker), 'r');
   const bytes = Buffer.alloc(rulesAt + maxRules * ruleBytes);
   readSync(file, bytes, 0, bytes.length, 0);
@@ -78,7 +82,7 @@ export function struckOf(broker: BrokerLayout): number {
 }
 
 /** Sets the offset between the broker's wall clock and the real time. */
-export function shiftClock(broker: BrokerLayout, byMs: number): void {
+export function shiftClock(broker: Disk, byMs: number): void {
   const bytes = Buffer.alloc(8);
   bytes.writeBigInt64LE(BigInt(Math.round(byMs)) * 1_000_000n);
   const file = openSync(controlOf(broker), 'r+');
@@ -86,7 +90,15 @@ export function shiftClock(broker: BrokerLayout, byMs: number): void {
   closeSync(file);
 }
 
-function encodeRule({ call, error, delayMs = [0, 0], chance = 1, times = 0xffff_ffff, part = '' }: Rule): Buffer {
+function encodeRule({
+  call,
+  error,
+  delayMs = [0, 0],
+  maxPerSecond = 0,
+  chance = 1,
+  times = 0xffff_ffff,
+  part = '',
+}: Rule): Buffer {
   const bytes = Buffer.alloc(ruleBytes);
   bytes.writeUInt32LE(calls[call], 0);
   bytes.writeInt32LE(error === undefined ? 0 : constants.errno[error], 4);
@@ -94,6 +106,7 @@ function encodeRule({ call, error, delayMs = [0, 0], chance = 1, times = 0xffff_
   bytes.writeUInt32LE(times, 12);
   bytes.writeUInt32LE(delayMs[0] * 1_000, 16);
   bytes.writeUInt32LE(delayMs[1] * 1_000, 20);
+  bytes.writeUInt32LE(maxPerSecond, 28);
   bytes.write(part, partAt, ruleBytes - partAt - 1, 'utf8');
   return bytes;
 }
@@ -104,6 +117,6 @@ function emptyControl(): Buffer {
   return bytes;
 }
 
-function controlOf({ dataDir }: BrokerLayout): string {
-  return join(dirname(dataDir), 'misbehave.control');
+function controlOf({ dataDir }: Disk): string {
+  return `${dataDir}.misbehave`;
 }
