@@ -7,7 +7,6 @@ import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codeRangeBytes } from '@jackdaw/base';
 import { apis, Connection, ConnectionError, resolveOptions, TimeoutError, type ClientOptions } from '@jackdaw/client';
 import {
   brokerCommand,
@@ -20,6 +19,7 @@ import {
 import { freePorts } from '@jackdaw/testing';
 import { kafkaBrokerArguments, kafkaFormatArguments, kafkaProperties } from '../peer/kafka-node.ts';
 import { Container } from '../faults/container.ts';
+import { dataLimitBytes, memoryCapBytes, peakRssBytesOf } from '../limits/memory-cap.ts';
 import { runProcess } from './processes.ts';
 
 export const sides = ['jackdaw', 'kafka'] as const;
@@ -34,7 +34,6 @@ export interface BrokerOptions {
 
 const inheritedEnvironment = environmentWithout(/^(NODE|JAVA|JDK|KAFKA|JACKDAW)_/);
 const kafkaConfigFile = 'server.properties';
-const memoryBytes = 1024 ** 3;
 /** Only ends a run that hangs. No workload depends on how fast a broker is. */
 const timeoutMs = 180_000;
 
@@ -65,7 +64,7 @@ export class HeavyBroker {
     this.memoryLimit = 'a heap of 1 GB';
     if (side === 'kafka') return;
     try {
-      this.#cgroup = new Container({ memoryBytes });
+      this.#cgroup = new Container({ memoryBytes: memoryCapBytes });
       this.memoryLimit = `1 GiB in a cgroup (v${this.#cgroup.version})`;
     } catch (error) {
       this.memoryLimit = `1 GiB by ulimit -d, because no cgroup could be created (${String(error)})`;
@@ -102,7 +101,7 @@ export class HeavyBroker {
   /** The largest resident set since the last launch. */
   get peakRssBytes(): number {
     this.expectAlive();
-    return Number(/^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${this.process.pid}/status`, 'utf8'))?.[1]) * 1024;
+    return peakRssBytesOf(this.process.pid);
   }
 
   /** Jackdaw's log. Kafka runs without a logger, so it has only the JVM's messages. */
@@ -220,7 +219,7 @@ export class HeavyBroker {
       env: { ...inheritedEnvironment, MALLOC_ARENA_MAX: '1' },
       nodeFlags: this.#options.preload === undefined ? [] : ['--import', this.#options.preload],
       prefix: this.#cgroup?.commandPrefix,
-      maxMemoryBytes: this.#cgroup === undefined ? memoryBytes + codeRangeBytes : undefined,
+      maxMemoryBytes: this.#cgroup === undefined ? dataLimitBytes : undefined,
     });
   }
 }

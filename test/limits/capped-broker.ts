@@ -7,13 +7,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codeRangeBytes } from '@jackdaw/base';
 import { makeDirectory, removeDirectory } from '@jackdaw/harness';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import { freePorts } from '@jackdaw/testing';
 import { createTopic, expectServing } from '../hardening/broker-probe.ts';
 import { BrokerProcess, cpuMsIn } from '../hardening/broker-process.ts';
 import { RawConnection } from '../hardening/raw-connection.ts';
+import { dataLimitBytes, peakRssBytesOf } from './memory-cap.ts';
 
 export const mebibyte = 1024 * 1024;
 /** Lets a test write batches of 100 MB, as an earlier release or a mirror could have. */
@@ -74,7 +74,7 @@ export class CappedBroker {
         ...(listener === undefined ? [] : [listeners]),
         ...settings,
       ],
-      maxMemoryBytes: 1024 * mebibyte + codeRangeBytes,
+      maxMemoryBytes: dataLimitBytes,
       maxDescriptors,
     });
     return new CappedBroker(started, users !== undefined);
@@ -90,7 +90,8 @@ export class CappedBroker {
 
   /** The largest resident set since the start or {@link resetPeakRss}. */
   get peakRssBytes(): number {
-    return Number(/^VmHWM:\s+(\d+) kB$/m.exec(this.#readProc('status'))?.[1]) * 1024;
+    this.#expectAlive();
+    return peakRssBytesOf(this.process.pid);
   }
 
   resetPeakRss(): void {
