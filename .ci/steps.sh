@@ -189,7 +189,7 @@ step "bench: the schema registry, short" 3 program dist/bench/standalone/registr
   --registrations 300
 step "bench: idle state, short" 6 program dist/bench/idle-state/main.js --scale 0.05 --sides jackdaw
 step "bench: a sick broker, short" 3 program dist/bench/sick-broker/main.js --sides jackdaw --only hung-disk --clients jackdaw
-step "bench: lost writes, short" 6 program dist/bench/lost-writes/main.js --sides jackdaw --only slow-disk
+step "bench: lost writes, short" 6 program dist/bench/sick-broker/main.js --report lost-writes --sides jackdaw --only slow-disk
 step "bench: jobs, short" 3 program dist/bench/jobs/main.js --jobs 2000 --rounds 1 --idle-seconds 1 --no-peer
 step "bench: interfaces, short" 6 with_peer_tools program dist/bench/interfaces/main.js --volume 0.01 --rounds 1 \
   --only produce-keyed,consume-lines,copy,gateway-events,backup
@@ -213,7 +213,7 @@ step "bench: the console" 15 program dist/bench/main.js console --sides jackdaw 
 step "bench: sick brokers" 12 program dist/bench/sick-broker/main.js --sides jackdaw --clients none \
   --only killed,hung-controller,slow-disk,broken-link,flapping,replacement,cut-off-leader
 step "bench: clients of a silent broker" 12 program dist/bench/sick-broker/main.js --sides jackdaw --only silent,silent-tuned
-step "bench: lost writes" 12 program dist/bench/lost-writes/main.js --sides jackdaw
+step "bench: lost writes" 12 program dist/bench/sick-broker/main.js --report lost-writes --sides jackdaw
 step "bench: the failover chart" 4 program dist/bench/standalone/failover-picture.js /dev/null
 step "bench: restart after a crash" 4 program dist/bench/standalone/restart.js --partitions 100 --mib 64 --cycles 1
 step "bench: job lookups" 3 program dist/bench/jobs/main.js --lookup --jobs 20000 --rounds 1

@@ -55,7 +55,11 @@ test('every row of the interface benchmark belongs to a step', () => {
 });
 
 test('every fault of the sick-broker benchmark belongs to a step', () => {
-  const scheduled = callsOf('sick-broker/main').flatMap((args) => /--only (\S+)/.exec(args.join(' '))?.[1]?.split(',') ?? []);
+  const calls = callsOf('sick-broker/main');
+  assert.ok(calls.some((args) => args.includes('lost-writes') && !args.includes('--only')));
+  const scheduled = calls
+    .filter((args) => !args.includes('lost-writes'))
+    .flatMap((args) => /--only (\S+)/.exec(args.join(' '))?.[1]?.split(',') ?? []);
   assert.deepEqual(
     faults.map(({ name }) => name).filter((name) => !scheduled.includes(name)),
     [],

@@ -1,6 +1,6 @@
-/** Runs a list of faults on Jackdaw and on Kafka, for the sick-broker and lost-writes benchmarks. */
-import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
+/** Runs a list of faults on Jackdaw and on Kafka, for either report. */
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { errorMessageOf } from '@jackdaw/base';
 import { electLeaders } from '@jackdaw/client';
 import { makeDirectory } from '@jackdaw/harness';
@@ -13,6 +13,9 @@ import { kafka } from '../../test/faults/sides/kafka.ts';
 import type { Side, SideName } from '../../test/faults/sides/side.ts';
 import { skippedCode } from '../run/skip.ts';
 import type { Fault } from './faults.ts';
+
+/** The command line's options. */
+export type ReportOptions = Readonly<Partial<Record<'only' | 'sides' | 'clients' | 'checkout' | 'out', string>>>;
 
 type FaultShape = Pick<Fault, 'name' | 'brokers' | 'prepare'>;
 
@@ -31,18 +34,22 @@ interface Benchmark<F, M> {
   readonly measure: (cluster: FaultCluster, fault: F) => Promise<M>;
   readonly hasPassed: (measurement: M, fault: F, side: SideName) => boolean;
   readonly formatProgress: (fault: F, measurement: M) => string;
-  /** Called after each fault, with all results so far. */
-  readonly save: (results: readonly Result<F, M>[]) => void;
+  readonly formatPage: (results: readonly Result<F, M>[]) => string;
+  /** Gets the page after each fault. */
+  readonly outputFile: string;
 }
 
 /** Small internal topics shorten the setup. */
 const commonSettings = ['offsets.topic.num.partitions=6', 'transaction.state.log.num.partitions=6'];
 
+/** Resolves to whether every fault has passed. */
 export async function runFaults<F extends FaultShape, M>(
   sides: readonly Side[],
   faults: readonly F[],
   benchmark: Benchmark<F, M>,
-): Promise<Result<F, M>[]> {
+): Promise<boolean> {
+  const { formatPage, outputFile } = benchmark;
+  mkdirSync(dirname(outputFile), { recursive: true });
   const launch = underMisbehaviour.bind(undefined, buildMisbehaviour(makeDirectory('sick-broker')));
   const settings = [...commonSettings, ...(benchmark.settings ?? [])];
   const results: Result<F, M>[] = [];
@@ -64,7 +71,7 @@ export async function runFaults<F extends FaultShape, M>(
         results.push({ side: side.name, fault, measurement: null, hasPassed });
         print(`FAILED: ${errorMessageOf(error)}`);
       }
-      benchmark.save(results);
+      writeFileSync(outputFile, formatPage(results));
       if (cluster === undefined) continue;
       const next = faults[i + 1];
       // Kafka takes long to start and warm up. Jackdaw gets a new cluster, so that no fault finds a broker on probation.
@@ -77,7 +84,8 @@ export async function runFaults<F extends FaultShape, M>(
       cluster = undefined;
     }
   }
-  return results;
+  console.log(`\n${formatPage(results)}\nwritten to ${outputFile}`);
+  return results.every(({ hasPassed }) => hasPassed);
 }
 
 /** Waits for the victim to rejoin, and returns its leaderships, including those of coordinators. */

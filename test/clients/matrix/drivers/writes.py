@@ -1,4 +1,4 @@
-"""librdkafka's load for the lost-writes benchmark. bench/lost-writes/writers.ts describes the arguments and the output."""
+"""librdkafka's load for the lost-writes report. bench/sick-broker/lost-writes/writers.ts has the arguments and the output."""
 import itertools
 import sys
 import time

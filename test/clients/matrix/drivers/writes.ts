@@ -1,4 +1,4 @@
-/** The load of kafkajs for the lost-writes benchmark. bench/lost-writes/writers.ts describes the arguments and the output. */
+/** The load of kafkajs for the lost-writes report. bench/sick-broker/lost-writes/writers.ts has the arguments and the output. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import kafkajs from 'kafkajs';
 

@@ -1,4 +1,4 @@
-// The Java client's load for the lost-writes benchmark. bench/lost-writes/writers.ts describes the arguments and the output.
+// The Java client's load for the lost-writes report. bench/sick-broker/lost-writes/writers.ts has the arguments and the output.
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.KafkaProducer;

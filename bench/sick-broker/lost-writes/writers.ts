@@ -8,9 +8,9 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expectDefined } from '@jackdaw/base';
 import { TestProcess } from '@jackdaw/harness';
-import { installConfluentDriver } from '../../test/clients/matrix/clients/python.ts';
-import { installJavaDriver, librdkafkaVersion, type DriverCommand } from '../sick-broker/client-loads.ts';
-import { partitions } from '../sick-broker/probe.ts';
+import { installConfluentDriver } from '../../../test/clients/matrix/clients/python.ts';
+import { installJavaDriver, librdkafkaVersion, type DriverCommand } from '../client-loads.ts';
+import { partitions } from '../probe.ts';
 
 export type Acks = '1' | 'all';
 
@@ -23,7 +23,7 @@ export interface Driver {
 export const periodMs = 20;
 
 export async function installDrivers(): Promise<Driver[]> {
-  const nodeDriver = fileURLToPath(new URL('../../test/clients/matrix/drivers/writes.js', import.meta.url));
+  const nodeDriver = fileURLToPath(new URL('../../../test/clients/matrix/drivers/writes.js', import.meta.url));
   return [
     { name: 'java', command: installJavaDriver('Writes.java') },
     { name: 'librdkafka', command: await installConfluentDriver(librdkafkaVersion, 'writes.py') },

@@ -1,7 +1,7 @@
-/** Formats the results of the lost-writes benchmark as a Markdown page. */
+/** Formats the results of the lost-writes report as a Markdown page. */
 import { cpus } from 'node:os';
-import type { Result } from '../sick-broker/runner.ts';
-import { count, formatTable, type Rows } from '../sick-broker/tables.ts';
+import type { Result } from '../runner.ts';
+import { count, formatTable, type Rows } from '../tables.ts';
 import type { Fault } from './faults.ts';
 import type { WriterResult } from './measure.ts';
 import { periodMs } from './writers.ts';
@@ -19,7 +19,7 @@ export function formatPage(results: readonly Result<Fault, readonly WriterResult
   const sides = [...new Set(results.map(({ side }) => side))];
   return `# Lost writes
 
-One run of \`node dist/bench/lost-writes/main.js\` with Jackdaw ${release}.
+One run of \`node dist/bench/sick-broker/main.js --report lost-writes\` with Jackdaw ${release}.
 The brokers and clients shared ${cpus().length} cores (${cpus()[0]?.model}), with Node.js ${process.versions.node}.
 
 The acknowledged records that are lost although no broker dies. Three producers without idempotence write at the same time,

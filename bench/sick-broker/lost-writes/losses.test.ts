@@ -1,4 +1,4 @@
-/** Tests how the lost-writes benchmark counts. */
+/** Tests how the lost-writes report counts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { countLosses } from './losses.ts';

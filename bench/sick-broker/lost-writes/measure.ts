@@ -1,10 +1,10 @@
 /** Runs one fault while all producers write, and compares their acknowledgements with what the cluster has stored. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Producer } from '@jackdaw/client';
-import type { FaultCluster } from '../../test/faults/cluster.ts';
-import { readRange } from '../../test/soak/workloads/workload.ts';
-import { chooseVictim, heal } from '../sick-broker/faults.ts';
-import { partitions } from '../sick-broker/probe.ts';
+import type { FaultCluster } from '../../../test/faults/cluster.ts';
+import { readRange } from '../../../test/soak/workloads/workload.ts';
+import { chooseVictim, heal } from '../faults.ts';
+import { partitions } from '../probe.ts';
 import type { Fault } from './faults.ts';
 import { countLosses, type Losses } from './losses.ts';
 import { Writer, type Acks, type Driver } from './writers.ts';

@@ -1,10 +1,10 @@
-/** The faults of the lost-writes benchmark. No broker dies in any of them. */
+/** The faults of the lost-writes report. No broker dies in any of them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { electLeaders } from '@jackdaw/client';
 import { retryUntil } from '@jackdaw/harness';
-import { hangingSyncs } from '../../test/faults/preload/misbehave.ts';
-import { kafka } from '../../test/faults/sides/kafka.ts';
-import { cutLinks, onDisk, type Scene } from '../sick-broker/faults.ts';
+import { hangingSyncs } from '../../../test/faults/preload/misbehave.ts';
+import { kafka } from '../../../test/faults/sides/kafka.ts';
+import { cutLinks, onDisk, type Scene } from '../faults.ts';
 
 export interface Fault {
   readonly name: string;
