@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
-import { buffer, text } from 'node:stream/consumers';
+import { text } from 'node:stream/consumers';
 import { BenchError } from '../run/bench-error.ts';
 import { workTimeoutMs } from './shell.ts';
 
@@ -42,7 +42,12 @@ export class HttpClient implements Disposable {
   }
 
   async read(path: string, options?: HttpRequest): Promise<Buffer> {
-    return buffer(await this.open(path, options));
+    const response = await this.open(path, options);
+    // `buffer` from node:stream/consumers builds a Blob, which costs more than a small request does.
+    const chunks: Buffer[] = [];
+    response.on('data', (chunk: Buffer) => chunks.push(chunk));
+    await once(response, 'end');
+    return Buffer.concat(chunks);
   }
 
   async readJson<T>(path: string, options?: HttpRequest): Promise<T> {

@@ -12,11 +12,11 @@ test('--only selects a row by its name, and several by their first word', () => 
   assert.deepEqual(rowsOf('mirror,search'), ['search-text', 'search-field', 'mirror']);
 });
 
-test('the matrix changes one property at a time', () => {
+test('the matrix varies the record size, the partitions and the volume in turn', () => {
   const { sections } = readPlan(['--matrix', '--only', 'consume-lines']);
   assert.deepEqual(
     sections.map(({ shape }) => `${shape.recordBytes} ${shape.partitions} ${shape.volume}`),
-    ['300 6 1', '50 6 1', '1024 6 1', '102400 6 1', '300 1 1', '300 100 1', '300 6 0.01', '300 6 10'],
+    ['300 6 1', '50 6 0.5', '1024 6 0.5', '102400 6 0.5', '300 1 0.5', '300 100 0.5', '300 6 0.01', '300 6 10'],
   );
 });
 

@@ -80,7 +80,7 @@ function selectRows(list: string): Row[] {
   return allRows.filter((row) => selected.includes(row));
 }
 
-/** Changes one property of the shape at a time. The main section has warmed up the brokers, so these have no warm-up round. */
+/** Varies one property of the shape at a time. The main section has warmed up the brokers, so these have no warm-up round. */
 function variationsOf({ shape, rows, rounds }: Section): Section[] {
   const vary = (change: Partial<Shape>, list: string): Section => ({
     shape: { ...shape, ...change },
@@ -88,9 +88,11 @@ function variationsOf({ shape, rows, rounds }: Section): Section[] {
     warmUps: 0,
     rounds: Math.ceil(rounds / 3),
   });
+  // Half the volume keeps the whole matrix within 45 minutes.
+  const volume = shape.volume / 2;
   return [
-    ...[50, 1_024, 100 * 1_024].map((recordBytes) => vary({ recordBytes }, shapeRows)),
-    ...[1, 100].map((partitions) => vary({ partitions }, shapeRows)),
+    ...[50, 1_024, 100 * 1_024].map((recordBytes) => vary({ recordBytes, volume }, shapeRows)),
+    ...[1, 100].map((partitions) => vary({ partitions, volume }, shapeRows)),
     vary({ volume: shape.volume / 100 }, `${shapeRows},${streamRows}`),
     vary({ volume: shape.volume * 10 }, streamRows),
   ].filter((section) => section.rows.length > 0);
