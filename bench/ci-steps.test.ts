@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { programsOfStep, steps } from '../test/docs/ci-steps.ts';
 import { root } from '../test/docs/manual.ts';
+import { allRows, readPlan } from './interfaces/plan.ts';
 import { headlineWorks } from './rows/headline.ts';
 import { works } from './rows/table.ts';
 import { readCommandLine } from './run/command-line.ts';
@@ -45,8 +46,20 @@ test('a step runs the micro-benchmarks', () => {
   assert.ok(requests.some(({ mode, hasMicro }) => mode === 'quick' || (mode === 'run' && hasMicro)));
 });
 
+test('every row of the interface benchmark belongs to a step', () => {
+  const scheduled = new Set(callsOf('interfaces/main').flatMap((args) => readPlan(args).sections.flatMap(({ rows }) => rows)));
+  assert.deepEqual(
+    allRows.filter((row) => !scheduled.has(row)).map(({ name }) => name),
+    [],
+  );
+});
+
 test('every fault of the sick-broker benchmark belongs to a step', () => {
-  const scheduled = callsOf('sick-broker/main').flatMap((args) => /--only (\S+)/.exec(args.join(' '))?.[1]?.split(',') ?? []);
+  const calls = callsOf('sick-broker/main');
+  assert.ok(calls.some((args) => args.includes('lost-writes') && !args.includes('--only')));
+  const scheduled = calls
+    .filter((args) => !args.includes('lost-writes'))
+    .flatMap((args) => /--only (\S+)/.exec(args.join(' '))?.[1]?.split(',') ?? []);
   assert.deepEqual(
     faults.map(({ name }) => name).filter((name) => !scheduled.includes(name)),
     [],
