@@ -4,7 +4,16 @@ import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { alterQuotas, commitOffsets, createAcls, GroupConsumer, setPassword, type Acl, type Cluster } from '@jackdaw/client';
+import {
+  alterQuotas,
+  commitOffsets,
+  createAcls,
+  deleteTopics,
+  GroupConsumer,
+  setPassword,
+  type Acl,
+  type Cluster,
+} from '@jackdaw/client';
 import { makeDirectory } from '@jackdaw/harness';
 import { Queue, RejectJobError, Worker } from '@jackdaw/queue';
 import { dataCodecOf } from '@jackdaw/schemas';
@@ -233,4 +242,26 @@ test('a store that cannot be read is reported on the Backup page and on the over
   await saveScreenshots(page, 'store-unreachable');
   await open('');
   await page.getByRole('link', { name: 'Show backup', exact: true }).waitFor();
+});
+
+test("a group's next records follow their topic, and a download never saves another record", options, async () => {
+  const fill = async (value: string, timestamp: number): Promise<void> => {
+    await cluster.createTopic('replaced', { partitions: 1 });
+    await cluster.produce('replaced', [{ value, timestamp }]);
+    await commitOffsets(client, 'reader', { offsets: [{ topic: 'replaced', partition: 0, offset: 0 }] });
+  };
+  const nowMs = cluster.now();
+  await fill('the old record', nowMs - 1);
+  await open('groups/reader/unread?topic=replaced&partition=0');
+  await page.getByText('the old record').first().waitFor();
+  await deleteTopics(client, ['replaced']);
+  await page.getByText('the old record').first().waitFor({ state: 'detached' });
+  await fill('the new record', nowMs);
+  await page.getByText('the new record').first().waitFor();
+  const statusOf = (timestamp: number): Promise<number> =>
+    page.evaluate(
+      async (path) => (await fetch(path)).status,
+      `${url}api/v1/topics/replaced/record?partition=0&offset=0&timestamp=${timestamp}`,
+    );
+  assert.deepEqual([await statusOf(nowMs - 1), await statusOf(nowMs)], [404, 200]);
 });

@@ -80,7 +80,9 @@ function Details({ topic, message, actions }: { topic: string; message: Message;
   const isCut = omittedHeaders > 0 || [key, value, ...headers.map((header) => header.value)].some((part) => part?.isCut);
   const file = `${topic}-${partition}-${offset}`;
   const load = <Result,>(format?: 'ndjson') =>
-    call<Result>(['topics', topic, 'record'], { query: { partition, offset, format, ...isolation } });
+    call<Result>(['topics', topic, 'record'], {
+      query: { partition, offset, timestamp, format, ...isolation },
+    });
   const decoded = value?.data?.json;
   return (
     <div class="message-details">

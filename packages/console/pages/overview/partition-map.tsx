@@ -81,7 +81,7 @@ export function PartitionMap({ brokers, partitions }: MapProps) {
       <Rows
         brokers={brokers}
         cells={cells}
-        hiddenPartitions={loadedPartitions - cells.places.length}
+        hiddenPartitions={map && loadedPartitions - cells.places.length}
         grid={grid}
         measure={field}
       />
@@ -97,7 +97,8 @@ export function PartitionMap({ brokers, partitions }: MapProps) {
 interface RowsProps {
   readonly brokers: readonly BrokerRow[];
   readonly cells: Cells;
-  readonly hiddenPartitions: number;
+  /** Null until the partitions have been loaded. */
+  readonly hiddenPartitions: number | null;
   readonly grid: Grid;
   readonly measure: { current: HTMLDivElement | null };
 }
@@ -105,7 +106,7 @@ interface RowsProps {
 function Rows({ brokers, cells, hiddenPartitions, grid, measure }: RowsProps) {
   const [picked, setPicked] = useState<number | null>(null);
   const selected = picked === null ? undefined : cells.places[picked];
-  const hiddenText = hiddenPartitions === 0 ? '' : ` (${count(hiddenPartitions)} internal hidden)`;
+  const hiddenText = hiddenPartitions === null || hiddenPartitions === 0 ? '' : ` (${count(hiddenPartitions)} internal hidden)`;
   function open(): void {
     if (selected !== undefined) go(linkTo(['topics', selected.topic, 'partitions']));
   }
@@ -147,7 +148,7 @@ function Rows({ brokers, cells, hiddenPartitions, grid, measure }: RowsProps) {
         <span aria-live="polite">
           {selected === undefined || picked === null
             ? cells.places.length === 0
-              ? 'No partitions to show.'
+              ? hiddenPartitions !== null && 'No partitions to show.'
               : `${plural(cells.places.length, 'partition')}${hiddenText}. Hover over one to see its replicas.`
             : describePartition(selected, cells, picked)}
         </span>

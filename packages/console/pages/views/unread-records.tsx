@@ -1,6 +1,6 @@
 // The records that a group reads next in one partition. The user finds the one that blocks the consumer, and copies or skips it.
 import { useEffect, useState } from 'preact/hooks';
-import type { GroupDetail, LiveReport, UnreadPage } from '../../src/contract.ts';
+import type { GroupDetail, LiveReport, TopicDetail, UnreadPage } from '../../src/contract.ts';
 import { count, plural, visibleLine } from '../format.ts';
 import { MessageList } from '../messages/message-list.tsx';
 import { LiveOwners } from '../parts/live-reset.tsx';
@@ -32,11 +32,13 @@ export function UnreadRecords({ id }: { id: string }) {
   const [outcome, setOutcome] = useState<string | null>(null);
   const [live, setLive] = useState<LiveReport | undefined>();
   const { data: group, status } = useApi<GroupDetail>(['groups', id], { everyMs: refreshMs });
-  // The records are not polled, so that they stay in place while the user reads them.
+  const { data: detail } = useApi<TopicDetail>(['topics', topic], { everyMs: refreshMs });
+  // The records are not polled, so that they stay in place while the user reads them, unless their topic or its ACLs change.
   const unread = useApi<UnreadPage>(['groups', id, 'unread'], {
     query: { topic, partition, limit: limits[step] },
     everyMs: null,
     keepsPrevious: true,
+    version: `${detail?.id} ${detail?.rights.join()}`,
   });
   const page = status === 'gone' || status === 'forbidden' ? null : unread.data;
   const current = group?.offsets.find((row) => row.topic === topic && String(row.partition) === partition);

@@ -14,6 +14,9 @@ import { topicOf } from './topics.ts';
 /** A longer record would take too long to parse and decode on the event loop. It can still be downloaded. */
 const maxDecodedRecordText = 2 * limitTable.httpDataBytes.value;
 
+/** A line has this field before the record's own data. */
+const timestampField = /"timestamp":(-?\d+)/;
+
 type LineBytes = string | { readonly base64: string } | null;
 
 /** A record in the JSON form of a download. */
@@ -72,6 +75,10 @@ async function readLine(call: Call, maxRecordText: number): Promise<string> {
     throw new ApiError(413, 'MESSAGE_TOO_LARGE', `${problem}; read it with \`jackdaw consume\``);
   }
   await scope.reserveSoon(line.length);
+  // The offset alone does not identify a record, because the topic may have been created again or truncated.
+  const expected = query.get('timestamp');
+  if (expected !== null && timestampField.exec(line)?.[1] !== expected)
+    throw new ApiError(404, 'RECORD_NOT_FOUND', `${position} now has another record, with a different timestamp`);
   return line;
 }
 
