@@ -28,7 +28,6 @@ const constructedPatterns = new Map([
     'coordinator/src/consumer/subscription-pattern.ts',
     'every token that can be long ends at the end of the text if it is not closed',
   ],
-  ['schemas/src/data/exact-json.ts', 'the pattern is anchored, and its two character classes are disjoint'],
   ['schemas/src/data/pattern-matcher.ts', 'the pattern matches one character'],
   ['schemas/src/data/pattern-syntax.ts', 'the text has at most 1,000 characters, and its own pattern is never run'],
   ['schemas/src/protobuf/literals.ts', 'every token that can be long ends at the end of the text if it is not closed'],
