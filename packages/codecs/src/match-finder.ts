@@ -1,5 +1,5 @@
 /**
- * The greedy LZ77 match search shared by LZ4 and Snappy. A hash table maps each four-byte sequence to its last position.
+ * The greedy LZ77 match search shared by LZ4 and Snappy. A hash table maps each five-byte sequence to its last position.
  *
  * Like both formats, it favors speed over ratio. Matches keep the distance from the end of a block that LZ4 requires. Snappy
  * does not need that, but loses almost nothing by it.
@@ -25,40 +25,40 @@ export interface Match {
   length: number;
 }
 
-let table: Int32Array | undefined;
+let sharedTable: Uint16Array | undefined;
 
 /** Reports `source[start, end)`, at most 64 KiB, as sequences to `sink`. The `Match` object is reused between calls. */
 export function findMatches(source: Uint8Array, range: { start: number; end: number }, sink: MatchSink): void {
-  const { start, end } = range;
-  const view = new DataView(source.buffer, source.byteOffset, source.length);
+  const { start } = range;
+  const size = range.end - start;
+  const view = new DataView(source.buffer, source.byteOffset + start, size);
   const match: Match = { offset: 0, length: 0 };
-  const hashBits = Math.min(maxHashBits, Math.max(minHashBits, 32 - Math.clz32(end - start)));
+  const hashBits = Math.min(maxHashBits, Math.max(minHashBits, 32 - Math.clz32(size)));
   const hashShift = 32 - hashBits;
-  table ??= new Int32Array(1 << maxHashBits);
-  // Entries are positions relative to `start`, plus one. Zero means an empty slot.
-  table.fill(0, 0, 1 << hashBits);
-  let anchor = start;
-  let position = start;
+  // An unused slot points to the first byte, which is as good a candidate as any.
+  const table = (sharedTable ??= new Uint16Array(1 << maxHashBits)).fill(0, 0, 1 << hashBits);
+  let anchor = 0;
+  let position = 1;
   let misses = 0;
-  for (const last = end - lastMatchDistance; position < last;) {
+  for (const last = size - lastMatchDistance; position < last;) {
     const sequence = view.getInt32(position, true);
-    const slot = Math.imul(sequence, 0x9e3779b1) >>> hashShift;
-    const candidate = start + (table[slot] as number) - 1;
-    table[slot] = position - start + 1;
-    if (candidate < start || view.getInt32(candidate, true) !== sequence) {
+    const slot = Math.imul(sequence + Math.imul(view.getUint8(position + 4), 0x85ebca77), 0x9e3779b1) >>> hashShift;
+    const candidate = table[slot] as number;
+    table[slot] = position;
+    if (view.getInt32(candidate, true) !== sequence) {
       position += 1 + (misses++ >> skipShift);
       continue;
     }
     misses = 0;
     match.offset = position - candidate;
-    match.length = matchLength(view, position, candidate, end - lastLiteralBytes);
-    sink.onSequence(anchor, position, match);
+    match.length = matchLength(view, position, candidate, size - lastLiteralBytes);
+    sink.onSequence(start + anchor, start + position, match);
     position += match.length;
     anchor = position;
   }
   match.offset = 0;
   match.length = 0;
-  sink.onSequence(anchor, end, match);
+  sink.onSequence(start + anchor, start + size, match);
 }
 
 function matchLength(view: DataView, position: number, candidate: number, end: number): number {
