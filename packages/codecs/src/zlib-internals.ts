@@ -19,5 +19,6 @@ export interface ZlibHandle {
     outputStart: number,
     outputBytes: number,
   ): void;
+  reset(): void;
   close(): void;
 }

@@ -4,15 +4,13 @@
  * The frame headers are scanned before decompression. A declared content size above the limit is rejected there, and the
  * blocks' maximum size bounds the output buffer.
  */
-import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { constants, zstdCompressSync } from 'node:zlib';
 
-import { errorMessageOf, isErrorObject } from '@jackdaw/base';
 import { codecZstd, CorruptCompressedError, DecompressedTooLargeError, type DecompressionCost } from '@jackdaw/protocol';
 
 import { BlockBudget } from './block-budget.ts';
 import { BoundedOutput } from './bounded-output.ts';
-import { isOutOfMemory } from './out-of-memory.ts';
-import { decodeZstdFrames } from './zstd-stream.ts';
+import { ZstdDecoder } from './zstd-decoder.ts';
 
 /** Kafka's default of `compression.zstd.level`. */
 const defaultLevel = 3;
@@ -23,8 +21,12 @@ const maxBlockBytes = 131_072;
 const expectedRatio = 8;
 /** libzstd's default limit, which Java clients use. */
 export const maxJavaZstdWindowBytes = 128 * 1024 * 1024;
-const minChunkBytes = 16 * 1024;
-const maxChunkBytes = 1024 * 1024;
+/** The window of level 19. A decoder that has needed a larger one is closed, to free its memory. */
+const maxReusedWindowBytes = 8 * 1024 * 1024;
+const maxFirstOutputBytes = 1024 * 1024;
+const chunkBytes = 256 * 1024;
+/** The input for one chunk. It bounds the time of a step whose blocks yield no output. */
+const chunkInputBytes = 16 * 1024;
 /** Lifts the limit on the window. The output limit bounds the part of a window that is ever written. */
 const anyWindow = { [constants.ZSTD_d_windowLogMax]: 31 };
 
@@ -32,44 +34,62 @@ export function compressZstd(bytes: Uint8Array, level = defaultLevel): Uint8Arra
   return zstdCompressSync(bytes, { params: { [constants.ZSTD_c_compressionLevel]: level } });
 }
 
-export function decompressZstd(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Uint8Array {
-  const { bound, isOneFrame, windowBytes } = scanZstd(bytes, maxBytes, cost);
-  // In early releases of Node.js 26, `zstdDecompressSync` stops after the first frame, but Java clients read all of them.
-  if (!isOneFrame || windowBytes > maxJavaZstdWindowBytes) return decompressInChunks(bytes, maxBytes);
-  try {
-    // Try to fit the output into one chunk, because Node makes an extra copy to join several.
-    const chunkSize = Math.max(minChunkBytes, Math.min(bound + 1, maxBytes, expectedRatio * bytes.length, maxChunkBytes));
-    return zstdDecompressSync(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
-  } catch (error) {
-    if (isOutOfMemory(error)) throw error;
-    const isTooLarge = isErrorObject(error) && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
-    if (isTooLarge) throw new DecompressedTooLargeError(codecZstd, maxBytes);
-    throw new CorruptCompressedError(codecZstd, errorMessageOf(error), { cause: error });
-  }
-}
+/** Creating a decoder takes as long as decoding a small batch, so each thread keeps one. */
+let idleDecoder: ZstdDecoder | null = null;
 
-function decompressInChunks(bytes: Uint8Array, maxBytes: number): Uint8Array {
-  const output = new BoundedOutput(codecZstd, maxBytes, Math.min(expectedRatio * bytes.length, maxChunkBytes));
-  for (const chunk of decodeZstdFrames(bytes, anyWindow)) {
-    output.reserve(chunk.length);
-    output.bytes.set(chunk, output.length);
-    output.length += chunk.length;
+export function decompressZstd(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Uint8Array {
+  const { bound, windowBytes } = scanZstd(bytes, maxBytes, cost);
+  const output = new BoundedOutput(codecZstd, maxBytes, Math.min(bound, expectedRatio * bytes.length, maxFirstOutputBytes));
+  // A frame that declares no window uses its whole content as one.
+  const isReusable = Math.max(windowBytes, bound) <= maxReusedWindowBytes;
+  const decoder = isReusable ? (idleDecoder ?? new ZstdDecoder()) : new ZstdDecoder(anyWindow);
+  if (isReusable) idleDecoder = null;
+  try {
+    decodeAll(decoder, bytes, output);
+    if (isReusable) {
+      decoder.reset();
+      idleDecoder = decoder;
+    }
+  } finally {
+    if (decoder !== idleDecoder) decoder.close();
   }
   return output.result();
+}
+
+function decodeAll(decoder: ZstdDecoder, bytes: Uint8Array, output: BoundedOutput): void {
+  for (let position = 0, isFull = false; position < bytes.length || isFull; position += decoder.readBytes) {
+    const hasRoom = output.length < output.bytes.length;
+    // The output may end exactly at the limit, so the buffer grows only once another byte has arrived.
+    const room = hasRoom ? output.bytes.subarray(output.length) : Buffer.allocUnsafe(1);
+    decoder.step(bytes.subarray(position), room);
+    if (!hasRoom) {
+      output.reserve(decoder.writtenBytes);
+      output.bytes.set(room.subarray(0, decoder.writtenBytes), output.length);
+    }
+    output.length += decoder.writtenBytes;
+    isFull = decoder.writtenBytes === room.length;
+  }
 }
 
 /** Each chunk is valid until the next one is requested. `maxBytes` bounds only the declared size and the number of blocks. */
 export function* zstdChunks(bytes: Uint8Array, maxBytes: number): Generator<Uint8Array> {
   scanZstd(bytes, maxBytes);
-  yield* decodeZstdFrames(bytes);
+  const chunk = Buffer.allocUnsafe(chunkBytes);
+  const decoder = new ZstdDecoder();
+  try {
+    for (let position = 0; position < bytes.length || decoder.writtenBytes === chunkBytes; position += decoder.readBytes) {
+      decoder.step(bytes.subarray(position, position + chunkInputBytes), chunk);
+      yield chunk.subarray(0, decoder.writtenBytes);
+    }
+  } finally {
+    decoder.close();
+  }
 }
 
 /** The result of scanning the frame headers. */
 interface ZstdScan {
   /** An upper bound on the decompressed size. */
   bound: number;
-  /** False if there are several frames, including skippable ones. */
-  isOneFrame: boolean;
   /** The largest window that a frame declares. */
   windowBytes: number;
 }
@@ -106,7 +126,7 @@ export function scanZstd(bytes: Uint8Array, maxBytes: number, cost?: Decompressi
   }
   if (frames === 0) corrupt('no frame found');
   if (position > bytes.length) corrupt('the last frame is truncated');
-  return { bound, isOneFrame: frames === 1, windowBytes };
+  return { bound, windowBytes };
 }
 
 /**

@@ -17,6 +17,7 @@ import {
 import * as fc from 'fast-check';
 
 import { nodeCodecs } from '../src/codecs.ts';
+import { zstdChunks } from '../src/zstd.ts';
 import { large, small, vectors } from './vectors.ts';
 
 type Packing = Exclude<CodecName, 'none'>;
@@ -129,8 +130,21 @@ test('a zstd frame is read wherever it starts in a step of the decoder', () => {
     const padding = Buffer.alloc(start - frame.length);
     padding.writeUInt32LE(0x184d2a50);
     padding.writeUInt32LE(padding.length - 8, 4);
-    assert.ok(Buffer.concat([small, small]).equals(inflate('zstd', Buffer.concat([frame, padding, frame]), megabyte)));
+    const chunks = Array.from(zstdChunks(Buffer.concat([frame, padding, frame]), megabyte), (chunk) => Buffer.from(chunk));
+    assert.ok(Buffer.concat([small, small]).equals(Buffer.concat(chunks)));
   }
+});
+
+test('a zstd batch is not affected by the batches before and after it', () => {
+  const frame = nodeCodecs.compress(4, large);
+  const corrupt = Buffer.from('28b52ffd' + '0058' + '1d0000' + 'ffffff', 'hex');
+  const first = inflate('zstd', frame, large.length);
+  assert.throws(() => inflate('zstd', corrupt, megabyte), CorruptCompressedError);
+  const second = inflate('zstd', nodeCodecs.compress(4, small), megabyte);
+  assert.throws(() => inflate('zstd', bombs.zstd(), megabyte), DecompressedTooLargeError);
+  assert.ok(large.equals(inflate('zstd', frame, large.length)));
+  assert.ok(large.equals(first));
+  assert.ok(small.equals(second));
 });
 
 test('a later zstd frame is rejected if it is corrupt or exceeds the limit', () => {
