@@ -1,5 +1,5 @@
 /**
- * Runs all applications at once against one cluster, and injects one fault after another.
+ * Runs several applications at once against one cluster, and injects one fault after another.
  *
  * Every group id maps to the same partition of `__consumer_offsets`, so all groups have the same coordinator. After a fault, the
  * broker stays down until every group has recovered or crashed, or the time is up. It then returns and takes its leaderships

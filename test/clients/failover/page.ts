@@ -23,8 +23,7 @@ about the failures. \`npm run clients:failover\` measures them and writes this p
 
 Each library runs a producer that sends five records a second to six partitions, and three consumer groups: one with a single
 member, one with two members, and one on a topic that is idle during the fault. They use the library's default settings, and no
-error handling beyond what its README shows. All of them run at once, on the same machine as the three brokers.
-They keep two cores busy, so the pauses can be several times longer on a slower machine.
+error handling beyond what its README shows. They run on the same machine as the three brokers.
 
 A time is the longest from a send to the record's first delivery, among the groups that recovered. The other entries are:
 
@@ -51,9 +50,15 @@ export function pageOf(runs: readonly Run[]): string {
     const ofSystem = runs.filter((run) => run.system === system);
     const machines = [...new Set(ofSystem.map(({ machine }) => machine))].join(' and ');
     const count = ofSystem.length === 1 ? 'one run' : `${ofSystem.length} runs`;
-    return `## ${system}\n\nFrom ${count} on ${machines}.\n\n${tableOf(ofSystem)}\n`;
+    return `## ${system}\n\nFrom ${count} on ${machines}, ${describeLoad(ofSystem)}.\n\n${tableOf(ofSystem)}\n`;
   });
   return [introduction, ...sections].join('\n');
+}
+
+function describeLoad(runs: readonly Run[]): string {
+  const load = `with up to ${Math.max(...runs.map(({ atOnce }) => atOnce))} libraries at once`;
+  const idle = runs.flatMap(({ idlePercent }) => idlePercent ?? []);
+  return idle.length < runs.length ? load : `${load}, which left ${Math.min(...idle)} % of the CPU time idle`;
 }
 
 export function tableOf(runs: readonly Run[]): string {

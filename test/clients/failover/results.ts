@@ -20,6 +20,10 @@ export interface Run {
   /** The name of the broker and its version, such as `Kafka 4.4.0`. */
   readonly system: string;
   readonly machine: string;
+  /** The number of libraries that shared a cluster. */
+  readonly atOnce: number;
+  /** The machine's idle CPU time over the whole run, or null if it was not recorded. */
+  readonly idlePercent: number | null;
   /** Each library's title, with the version that was measured. */
   readonly titles: Readonly<Record<string, string>>;
   /** By library, and then by event. */
