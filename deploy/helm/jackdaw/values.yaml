@@ -23,7 +23,11 @@ replicaCount: 3
 # Number of brokers that are also controllers: 1, 3 or 5. It can be raised later, but not lowered.
 voters: 3
 
-# Broker configs for server.properties. A change triggers a rolling restart. docs/operate/kubernetes.md lists the reserved keys.
+# Broker configs for server.properties. A change triggers a rolling restart.
+# The chart manages listeners, node ids, the quorum, data directories, the admin port, and the brokers' credentials and
+# certificates, and rejects those keys here and in extraEnv. For any other key, a variable in extraEnv takes precedence.
+# sasl.enabled.mechanisms and super.users are added to the chart's own values, which its jobs need to log in. To replace the
+# mechanisms for external clients, set listener.name.external.sasl.enabled.mechanisms.
 config: {}
 #  log.retention.hours: 72
 #  message.max.bytes: 2097152
@@ -36,6 +40,9 @@ listeners:
   client:
     # SASL_SSL, SASL_PLAINTEXT, SSL, or PLAINTEXT for a cluster without logins. SSL and SASL_SSL require `tls`.
     # By default, a new cluster gets SASL_SSL if `tls` is set and SASL_PLAINTEXT otherwise, and an existing one keeps its protocol.
+    # With SSL, keep it set in every upgrade, and set ssl.client.auth: required in `config` to require client certificates.
+    # Without `tls`, you must set SASL_PLAINTEXT yourself to use external access, the schema registry, single sign-on, PLAIN, or
+    # a node port or load balancer for the console, because these would send records or passwords unencrypted.
     # Required with `helm template` and Argo CD. To change it later, see docs/operate/kubernetes.md.
     protocol: ''
   extra:
@@ -52,6 +59,7 @@ auth:
 
 tls:
   # A secret with tls.crt, tls.key and ca.crt, in cert-manager's format. docs/operate/kubernetes.md lists the required DNS names.
+  # The chart checks only those that end in clusterDomain, and does not check a certificate from issuerRef or an edited secret.
   secretName: ''
   # Has cert-manager issue the certificate into that secret.
   issuerRef: {}
@@ -67,6 +75,7 @@ external:
   domain: ''
   hosts: []
   # One node port per broker, for NodePort. With other service types, all brokers use `port`.
+  # A rollback does not check that its ports are free. If it fails for that reason, return to the revision that you came from.
   nodePorts: []
   port: 9095
   annotations: {}
@@ -103,7 +112,9 @@ scaleDown:
   timeoutSeconds: 3600
 
 # An upgrade that restarts the brokers is rejected while that would interrupt clients. To accept the interruption, set this to the
-# token in the rejection, which is valid for one restart.
+# token in the rejection, which is valid for one restart. While Helm is waiting, delete the pod that is down, so that it gets the
+# change at once: Kubernetes always replaces the pod with the highest ordinal first.
+# You need no token if that is the only pod that is down, if the quorum is down, or if the brokers reject the job's login.
 allowUnsafeRestart: ''
 
 # Installs pods that run no broker, so that you can restore a backup into their volumes. See docs/operate/kubernetes.md.
@@ -111,6 +122,8 @@ restoreMode: false
 
 # Each install and upgrade makes these topics and users match. See "Topics and users" in docs/operate/kubernetes.md.
 # A topic has three replicas, or one on each broker if there are fewer, unless you give it a replicationFactor.
+# An upgrade overwrites a topic config that was changed by hand, and keeps one that you remove here. It rejects fewer partitions
+# and another replicationFactor. A rollback restores the earlier rights, but leaves the topics alone if a change is rejected.
 topics: []
 #  - name: orders
 #    partitions: 6
@@ -128,6 +141,7 @@ podDisruptionBudget:
 
 rack:
   # Uses the pod label topology.kubernetes.io/zone as the rack. Pods have this label since Kubernetes 1.35.
+  # A pod without it starts without a rack, which `jackdaw cluster health` reports. Label its node, and restart the pod.
   # If you enable it later, run `jackdaw cluster balance --now` afterwards to move the replicas.
   enabled: false
 
@@ -160,6 +174,7 @@ networkPolicy:
   clients: []
   # Further peers, usually ipBlocks, that may reach the external port. If this is empty, that port is open to all, unless `clients`
   # has an ipBlock or external.type is ClusterIP: then `clients` restricts it too. Without logins, `clients` requires one of these.
+  # If external clients come in through a proxy of yours, list the proxy's pods.
   externalClients: []
 
 audit:
@@ -242,11 +257,15 @@ priorityClassName: ''
 nodeSelector: {}
 tolerations: []
 # Brokers prefer different nodes, and share one if no other has room. With this, such a pod waits for a node of its own instead.
+# On GKE Autopilot, it also raises the CPU request to the 500m that Autopilot then demands.
+# The chart cannot tell on which nodes leftover volumes are. To reuse those of an uninstalled release, set this only after the
+# installation. Delete the claims that a scale-down has left before you scale up again.
 requireSeparateNodes: false
 # The chart adds its own pod anti-affinity to this.
 affinity: {}
 # Your own constraints replace the chart's preference for different zones.
 topologySpreadConstraints: []
+# Keep it at least 10 s above jackdaw.handover.timeout.ms (20 s by default), or writes may stall in a rolling restart.
 terminationGracePeriodSeconds: 60
 extraEnv: []
 extraVolumes: []
