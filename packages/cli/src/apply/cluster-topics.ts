@@ -24,7 +24,10 @@ export interface ClusterTopic {
 export type ClusterTopics = ReadonlyMap<string, ClusterTopic>;
 
 export const topicsPerRequest = 1_000;
-/** Brokers report these no higher than their own limit. Only the synonyms have the value that was set. */
+/**
+ * DescribeConfigs caps the values of these configs at the broker's `jackdaw.max.batch.bytes`. The value that was set on the
+ * topic appears only among the config's synonyms.
+ */
 const cappedKeys = ['max.message.bytes', 'max.decompressed.message.bytes'];
 
 /** Returns the selected topics that the user may describe, sorted by name. */

@@ -30,10 +30,10 @@ export interface Printing {
 /** The poll timeout, which sets how often the end conditions are checked while idle. */
 const pollMs = 250;
 
-/** The idle time after which the user is told that the command is waiting for records. */
+/** The idle time after which the command prints a notice that it is waiting for records. */
 const waitingMs = 1_000;
 
-/** The idle time after which the user is told the reason. It is longer than most transactions stay open. */
+/** The idle time after which the command explains why no records arrive. It is longer than most transactions stay open. */
 const explainedIdleMs = 5_000;
 const maxExplainMs = 1_000;
 
