@@ -18,7 +18,7 @@ const allowanceMs = 2_000;
 
 const introduction = `# Failover results for each client
 
-These tables show what happens to an application when a broker fails. [Surviving a failover](../start/failover.md) says what to do
+These tables show what happens to an application when a broker fails. [Clients](../start/clients.md) says what to do
 about the failures. \`npm run clients:failover\` measures them and writes this page.
 
 Each library runs a producer that sends five records a second to six partitions, and three consumer groups: one with a single

@@ -151,22 +151,94 @@ release of Python's confluent-kafka that has the same version of librdkafka. Fro
 version as its librdkafka. PHP, C and C++ programs use the librdkafka that is installed on the system.
 `;
 
-const settings = `## Settings to change
+const settings = `## Which Node.js client to choose
 
-[Surviving a failover](failover.md) says which Node.js client we recommend, and what each client needs when a broker fails.
+**For production, we recommend \`@confluentinc/kafka-javascript\`.** It is maintained, it has an API like that of kafkajs, and
+it recovers from every measured fault with its default settings. It is built on [librdkafka](#librdkafka), so it needs a native
+module.
 
-- With kafka-python 1.4 and 2.0, set \`retries=5\`. These versions do not retry by default, so a leader change would fail
-  their writes.
-- With kafkajs, write to only one partition of one topic in each call of \`send\` or \`sendBatch\`: pass a single message, or
-  messages that all have the same \`key\` or the same \`partition\`. This applies to idempotent and transactional producers too.
-  If a call writes to several partitions and a leader changes, kafkajs can report success without having written some of the
-  records, because its retry skips the brokers that have already responded, even if one of them is the new leader.
-- With @platformatic/kafka, add \`producerId: -1n\` and \`producerEpoch: -1\` to the options of a transactional producer.
-  Otherwise it fails with \`PRODUCER_FENCED\` when your program restarts with the same transactional id, on Apache Kafka too.
-- With @platformatic/kafka, use version 2.15 for \`read_committed\` consumers, because 1.35 can deliver aborted records to them.
-- With sarama, set \`Config.Version\` to \`V0_11_0_0\` or later.
-- With librdkafka, set \`metadata.recovery.strategy=none\` on transactional producers, for the reason
-  [below](#transactions-with-librdkafka).
+If you need pure JavaScript, or use NestJS, choose kafkajs. Our examples use it because it installs anywhere, but it has had no
+release since 2023.
+
+## Settings to change
+
+When a broker is killed, the cluster elects new leaders and coordinators in under a second. With
+[thousands of partitions](../reference/performance.md#many-partitions), the quiet ones can take longer.
+[Whether your application continues](../reference/client-failover.md) depends on its library. Jackdaw
+[works around](../reference/client-workarounds.md) several client bugs, and the settings below cover the rest. Libraries that
+use \`acks=1\` by default need no setting for that, because Jackdaw
+[treats it like \`acks=all\`](../reference/reliability.md#writes-with-acks1).
+
+### kafkajs and NestJS
+
+- **Write to only one partition in each \`send\` or \`sendBatch\`.** Pass a single message, or messages with the same \`key\` or
+  \`partition\`. Otherwise kafkajs can report success without having written some of them when a broker fails. It can do so at
+  every leader change if the producer is idempotent or transactional, or if the topic validates its records.
+- **Subscribe with \`fromBeginning: true\`.** Otherwise, in a partition without a committed offset, the consumer skips the
+  records that arrive while it rejoins its group.
+- **To commit after each message, pass \`autoCommitThreshold: 1\` to \`run\`.** Do not call \`commitOffsets\` in the handler,
+  because it retries a dead coordinator for 45 s or longer.
+- **Set \`maxWaitTimeInMs: 1000\` for shorter pauses.** When the list of brokers changes, kafkajs waits for its slowest fetch.
+- **Do not run more members than partitions.** A member without partitions crashes when its coordinator fails, and its group may
+  then wait for the session timeout.
+
+### @platformatic/kafka
+
+If a killed broker's partitions move to several brokers, the consumer's stream throws. Consume again when that happens, and
+commit messages yourself, because the library's automatic commits include messages that you have not received yet. A message can
+arrive twice, so make \`handle\` idempotent.
+
+\`\`\`js
+const options = { topics: ['orders'], mode: 'committed', fallbackMode: 'earliest', autocommit: false };
+for (;;) {
+  try {
+    for await (const message of await consumer.consume(options)) {
+      await handle(message);
+      await message.commit();
+    }
+  } catch (error) {
+    console.error(error);
+    await new Promise((resolve) => setTimeout(resolve, 500));
+  }
+}
+\`\`\`
+
+Use version 2.15 for \`read_committed\` consumers, because 1.35 can deliver aborted records. Give a transactional producer the
+options \`producerId: -1n\` and \`producerEpoch: -1\`, or it fails with \`PRODUCER_FENCED\` when your program restarts.
+
+### kafka-go
+
+- **Set \`RequiredAcks: kafka.RequireAll\` on a \`Writer\`.** By default it waits for no acknowledgement, and loses records in
+  every leader change. Retry a write that returns an error.
+- **Set \`CommitInterval: time.Second\` on a \`Reader\`.** By default, \`ReadMessage\` commits each message, and returns an
+  error if the group's coordinator has stopped.
+
+### sarama and kafka-python
+
+With sarama, set \`Config.Version\` to \`V0_11_0_0\` or later, and raise \`Producer.Retry.Max\`, because the default retries
+last only 0.3 s. With kafka-python 2.0 and older, set \`retries=5\`, because they do not retry by default.
+
+### librdkafka
+
+**Idempotence does not rule out duplicates.** After a message timeout or \`OUT_OF_ORDER_SEQUENCE_NUMBER\`, librdkafka resends
+its unacknowledged records under a new producer epoch
+([librdkafka#4953](https://github.com/confluentinc/librdkafka/issues/4953)). Jackdaw avoids the usual cause. To rule out the
+others, use transactions, or set \`max.in.flight=1\` and \`message.timeout.ms=0\`.
+
+**Set \`metadata.recovery.strategy=none\` on transactional producers.** Otherwise \`send_offsets_to_transaction\` can hang
+forever after a rolling restart ([librdkafka#5511](https://github.com/confluentinc/librdkafka/issues/5511)). It can also hang if
+the group's coordinator disappears from the metadata, so Jackdaw lists a stopped broker for another 60 seconds. Before a longer
+downtime, raise that time with a command such as \`jackdaw broker config set default jackdaw.fenced.broker.listing.ms=1h\`, and
+unset it afterwards.
+
+**In a lag monitor, read offsets with a consumer's \`committed\` call.** The admin client's \`list_consumer_group_offsets\` can
+abort the process if its request times out.
+
+**In .NET, call \`GetMetadata\` before each \`ListConsumerGroupsAsync\`.** Confluent.Kafka 2.15 crashes if a broker in its
+cached list does not respond, which can still happen if one fails during the listing. Give \`SendOffsetsToTransaction\` a
+timeout of at least 10 s, so that it has time to reconnect.
+
+Do not override \`client.software.name\`, by which the brokers recognize these clients.
 
 ## When a machine goes silent
 
@@ -175,70 +247,15 @@ A machine that loses power or its network leaves its connections open. The clust
 which can take a minute or more. These client settings shorten [that pause](../../bench/sick-broker.md):
 
 - **Java:** \`request.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
-- **librdkafka:** \`socket.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`.
+- **librdkafka:** \`socket.timeout.ms=5000\` and \`socket.connection.setup.timeout.ms=2000\`. Leave \`retries\` above 0, because
+  the healthy brokers reject one write to make the client look up the new leaders.
 - **kafkajs:** \`requestTimeout: 5000\` on the client, \`metadataMaxAge: 3000\` on producers and consumers, and
   \`maxWaitTimeInMs: 1000\` on consumers. A timeout does not make kafkajs look for a new leader, but \`metadataMaxAge\` does.
-- **franz-go:** \`RequestTimeoutOverhead\` and \`DialTimeout\` of 2 s, \`ProduceRequestTimeout\` of 3 s, and \`FetchMaxWait\` and
-  \`MetadataMinAge\` of 1 s.
+- **franz-go:** \`RequestTimeoutOverhead\` and \`DialTimeout\` of 2 s, \`ProduceRequestTimeout\` of 3 s, and \`FetchMaxWait\`
+  and \`MetadataMinAge\` of 1 s.
 
 If a request can take longer than these timeouts while your cluster is healthy, choose higher values. A request that times out
-is sent again, so enable idempotence on producers to avoid duplicates. With librdkafka, idempotence alone
-[does not rule them out](#idempotence-with-librdkafka).
-
-With librdkafka, also leave \`retries\` above 0. After a machine goes silent, each healthy broker rejects the client's next write
-or fetch with \`NOT_LEADER_OR_FOLLOWER\` and disconnects producers, to make the client look up the new leaders. The broker has
-not stored a write that it rejects in this way, so retrying that write does not duplicate or reorder records.
-
-## Idempotence with librdkafka
-
-librdkafka can write duplicates even with idempotence enabled. After \`OUT_OF_ORDER_SEQUENCE_NUMBER\` or a message timeout,
-it starts its sequence numbers afresh under a new producer epoch, and resends all unacknowledged records. A broker that has
-already stored some of them cannot recognize them ([librdkafka#4953](https://github.com/confluentinc/librdkafka/issues/4953)).
-
-The usual cause is a batch that fails with a retriable error, which makes the batches behind it appear to be out of order.
-Jackdaw avoids that case by giving the later batches the same retriable error. To rule out duplicates in the other cases too, use
-transactions, or set \`max.in.flight=1\` (one request at a time) and \`message.timeout.ms=0\` (never give up on a record).
-
-## Transactions with librdkafka
-
-librdkafka has a bug that can make \`send_offsets_to_transaction\` hang forever when the group coordinator's broker
-disappears from the cluster metadata ([librdkafka#5511](https://github.com/confluentinc/librdkafka/issues/5511)). It
-affects Apache Kafka too. No data is lost, but the application must be restarted.
-
-**Set \`metadata.recovery.strategy=none\` on transactional producers.** By default, librdkafka drops all known brokers and
-bootstraps again when it believes that all are down, which can trigger the bug. That can happen during a rolling
-restart, even though only one broker is down at a time.
-
-Jackdaw [works around](../reference/client-workarounds.md) the bug in the common cases, in ways that you may notice:
-
-- **A broker stays in the metadata for 60 seconds after it stops**, for all librdkafka clients except .NET's. During that time,
-  \`kcat -L\` counts the stopped broker, and \`list_consumer_groups\` reports an error for it.
-- **A producer that seems to hang is disconnected.** In the 15 minutes after a broker
-  [goes silent](#when-a-machine-goes-silent), Jackdaw disconnects any librdkafka producer that has not ended its transaction 3 s
-  after calling \`send_offsets_to_transaction\`. The producer reconnects, and its transaction continues.
-- **A producer that hangs after a restart is disconnected.** In the 15 minutes after a broker starts or stops, this happens if its
-  offsets have not reached the group coordinator within 3 s.
-- **A .NET producer that seems to hang is disconnected after a broker stops or restarts, too.**
-  Give \`SendOffsetsToTransaction\` a timeout of at least 10 s, so that it has time to reconnect and finish.
-
-A producer can still hang if a broker stays down, and the producer sends no offsets in the 60 seconds for which that broker stays
-in the metadata. So before maintenance, keep stopped brokers listed for longer than the downtime that you expect. For an hour, run
-\`jackdaw broker config set default jackdaw.fenced.broker.listing.ms=3600000\`. Afterwards, restore the default with
-\`jackdaw broker config unset default jackdaw.fenced.broker.listing.ms\`.
-
-The brokers recognize librdkafka by the text \`rdkafka\` in \`client.software.name\` or \`client.software.version\`. If you
-override both, keep that text in one of them.
-
-## Group listings in .NET
-
-If a broker does not respond to \`ListConsumerGroupsAsync\`, a memory bug in Confluent.Kafka 2.15 kills your process.
-**Call \`GetMetadata\` before each listing**, so that the client does not send the request to a broker that has stopped. Otherwise
-the client uses a cached list of brokers, which can be five minutes old. Even with that call, the process can crash if a broker
-goes silent, or stops during the listing.
-
-When a broker leaves or returns, Jackdaw closes the connections on which a .NET client has listed groups, to make the client
-refresh its list of brokers. Your error handler may then see \`Local_AllBrokersDown\` although the cluster is up. Jackdaw
-recognizes .NET clients by their \`client.software.name\`, \`confluent-kafka-dotnet\`, so do not override it.
+is sent again, so enable idempotence on producers to avoid duplicates.
 `;
 
 const matrixIntroduction = `# The client matrix

@@ -88,7 +88,7 @@ const libraries: Record<string, Library> = {
   platformatic,
   'platformatic-loop': {
     producer: platformatic.producer,
-    // The loop that docs/start/failover.md recommends.
+    // The loop that docs/start/clients.md recommends.
     async consumer() {
       const consumer = platformaticConsumer();
       const options = { topics: [topic], mode: 'committed', fallbackMode: 'earliest', autocommit: false } as const;

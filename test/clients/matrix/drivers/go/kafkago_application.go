@@ -8,7 +8,7 @@ import (
 	"github.com/segmentio/kafka-go"
 )
 
-// Whether to use the settings that docs/start/failover.md recommends.
+// Whether to use the settings that docs/start/clients.md recommends.
 var isTuned = library == "kafka-go-tuned"
 
 func newProducer() func([]byte) error {
