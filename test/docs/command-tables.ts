@@ -36,6 +36,12 @@ export const elsewhere: readonly Elsewhere[] = [
     file: '.ci/steps.sh',
     words: 'node dist/bench/standalone/tier.js',
   },
+  {
+    command: /^node dist\/bench\/interfaces\/main\.js/,
+    step: 'bench: interfaces, short',
+    file: '.ci/steps.sh',
+    words: 'dist/bench/interfaces/main.js',
+  },
   { command: /^npm pack$/, step: 'installation', file: 'test/install/run.sh', words: 'npm pack --silent' },
   {
     command: /^docker-compose (up -d broker-4|stop|rm|exec|kill) ?/,

@@ -18,7 +18,7 @@ export function expectNativeDatabase(system: System = thisSystem()): void {
   // fails to load with its own error.
   if (platform !== 'linux' || !['arm', 'arm64'].includes(arch) || glibc !== undefined) return;
   throw new CommandError('UNSUPPORTED_SYSTEM', `brokers require glibc on ${arch}, but this system uses musl`, {
-    hint: 'use a system or an image with glibc, such as node:24-bookworm-slim; client commands still work here',
+    hint: 'use a system or an image with glibc, such as node:26-bookworm-slim; client commands still work here',
   });
 }
 
