@@ -1,4 +1,5 @@
 /** The producing and managing side of a queue. */
+import { YoungSet } from '@jackdaw/base';
 import {
   Cluster,
   createQueue,
@@ -56,7 +57,7 @@ export class Queue<Data = unknown> {
   readonly #disconnecting = new AbortController();
   readonly #admin: JobAdmin;
   /** The calls that `close` must wait for. */
-  readonly #calls = new Set<Promise<unknown>>();
+  readonly #calls = new YoungSet<Promise<unknown>>();
   #writer: JobWriter;
   #connecting: Promise<void> | undefined;
   #isClosed = false;
@@ -273,8 +274,10 @@ export class Queue<Data = unknown> {
   #track<T>(start: () => Promise<T>): Promise<T> {
     if (this.#isClosed) throw new Error(`The queue ${this.name} is closed. Create a new Queue to add more jobs.`);
     const call = start();
+    const forget = (): boolean => this.#calls.delete(call);
     this.#calls.add(call);
-    return call.finally(() => this.#calls.delete(call));
+    call.then(forget, forget);
+    return call;
   }
 
   /** The first connection is not retried, so that a wrong address fails at once. The next call tries again. */

@@ -25,12 +25,14 @@ interface Destination {
   readonly idScope: JobIdScope;
 }
 
+type Check = Promise<TopicMetadata | Destination>;
+
 export class TopicWriter {
   readonly #producer: Pick<Producer, 'send'>;
   readonly #checks: TopicChecks;
   readonly #spreader: JobSpreader | undefined;
-  /** Resolves once the latest job has been handed to the producer, or has failed its checks. */
-  #lastHandedOver: Promise<unknown> = Promise.resolve();
+  /** The check of the latest job, and the promise that the job awaits for it. */
+  #latest: { readonly checked: Check; readonly inOrder: Check } | undefined;
   /**
    * The unconfirmed jobs with a `jobId`, by partition and id, and in an ordered queue by key. A second job with the same id only
    * waits for the first, because the broker rejects an id that appears twice in a batch.
@@ -45,21 +47,23 @@ export class TopicWriter {
 
   /** Resolves once the job, or an earlier one with its `jobId`, is committed. */
   async write(job: OutgoingJob, signal: AbortSignal | undefined): Promise<StoredJob> {
-    const checked: Promise<TopicMetadata | Destination> =
-      job.jackdawFeature === null ? this.#checks.topic.get() : this.#checkFeatures(job, job.jackdawFeature);
-    // The checks differ between jobs, so each job also waits for its predecessor. The result is wrapped, so that the next job
-    // does not wait for the broker's response.
-    const handedOver = Promise.allSettled([checked, this.#lastHandedOver]).then(([result]) => {
-      if (result.status === 'rejected') throw result.reason;
-      signal?.throwIfAborted();
-      const destination: Destination = 'idScope' in result.value ? result.value : { topic: result.value, idScope: 'none' };
-      const partition = job.partition ?? partitionOf(job, destination) ?? this.#spreader?.nextPartition() ?? null;
-      return { stored: this.#sendOnce(job, destination, partition) };
-    });
-    this.#lastHandedOver = handedOver;
-    return await (
-      await handedOver
-    ).stored;
+    const checked = job.jackdawFeature === null ? this.#checks.topic.get() : this.#checkFeatures(job, job.jackdawFeature);
+    const result = await this.#inOrder(checked);
+    signal?.throwIfAborted();
+    const destination: Destination = 'idScope' in result ? result : { topic: result, idScope: 'none' };
+    const partition = job.partition ?? partitionOf(job, destination) ?? this.#spreader?.nextPartition() ?? null;
+    return await this.#sendOnce(job, destination, partition);
+  }
+
+  /**
+   * Settles like `checked`, but only after the earlier jobs, whose checks may take longer, have resumed. Consecutive jobs with
+   * the same check share one promise, and so resume in the order in which they awaited it.
+   */
+  #inOrder(checked: Check): Check {
+    if (this.#latest?.checked !== checked) {
+      this.#latest = { checked, inOrder: Promise.allSettled([checked, this.#latest?.inOrder]).then(() => checked) };
+    }
+    return this.#latest.inOrder;
   }
 
   async #checkFeatures({ isDeduplicated }: OutgoingJob, feature: string): Promise<Destination> {

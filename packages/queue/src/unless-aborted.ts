@@ -1,29 +1,40 @@
 /** Makes a wait abortable when the work itself cannot be cancelled. */
+import { YoungSet } from '@jackdaw/base';
 
 /** Settles like `work`, or rejects with the signal's reason as soon as it is aborted. */
-export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return await work;
-  await new Promise<void>((resolve) => {
-    const stopWaiting = (): void => {
-      waitersOf(signal).delete(stopWaiting);
-      resolve();
-    };
-    waitersOf(signal).add(stopWaiting);
-    work.then(stopWaiting, stopWaiting);
-    if (signal.aborted) stopWaiting();
-  });
-  signal.throwIfAborted();
-  return await work;
+export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return work;
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  const waiters = waitersOf(signal);
+  work.then(
+    (value) => {
+      waiters.delete(reject);
+      resolve(value);
+    },
+    (error: unknown) => {
+      waiters.delete(reject);
+      reject(error);
+    },
+  );
+  if (signal.aborted) reject(signal.reason);
+  else waiters.add(reject);
+  return promise;
 }
 
-const waitersBySignal = new WeakMap<AbortSignal, Set<() => void>>();
+type Reject = (reason: unknown) => void;
+
+const waitersBySignal = new WeakMap<AbortSignal, YoungSet<Reject>>();
 
 /** All waits on a signal share one listener. Thousands of concurrent `add` calls would otherwise trigger Node's leak warning. */
-function waitersOf(signal: AbortSignal): Set<() => void> {
+function waitersOf(signal: AbortSignal): YoungSet<Reject> {
   const known = waitersBySignal.get(signal);
   if (known !== undefined) return known;
-  const waiters = new Set<() => void>();
+  const waiters = new YoungSet<Reject>();
   waitersBySignal.set(signal, waiters);
-  signal.addEventListener('abort', () => waiters.forEach((stopWaiting) => stopWaiting()), { once: true });
+  const onAbort = (): void => {
+    for (const reject of waiters) reject(signal.reason);
+    waiters.clear();
+  };
+  signal.addEventListener('abort', onAbort, { once: true });
   return waiters;
 }
