@@ -173,7 +173,8 @@ use \`acks=1\` by default need no setting for that, because Jackdaw
 
 - **Write to only one partition in each \`send\` or \`sendBatch\`.** Pass a single message, or messages with the same \`key\` or
   \`partition\`. Otherwise kafkajs can report success without having written some of them when a broker fails. It can do so at
-  every leader change if the producer is idempotent or transactional, or if the topic validates its records.
+  every leader change if the producer is idempotent or transactional, if it uses \`acks: 0\`, or if the topic validates its
+  records. Its retries can also repeat records, even within a transaction.
 - **Subscribe with \`fromBeginning: true\`.** Otherwise, in a partition without a committed offset, the consumer skips the
   records that arrive while it rejoins its group.
 - **To commit after each message, pass \`autoCommitThreshold: 1\` to \`run\`.** Do not call \`commitOffsets\` in the handler,

@@ -49,6 +49,10 @@ export interface KafkajsWrite {
 /** How long a forwarded write may take, including the election of another leader. kafkajs itself waits for 30 s. */
 const forwardTimeoutMs = 10_000;
 const retryBackoffMs = 20;
+/** A leader can learn of its successor from a follower, and then waits this long for its own metadata to name that broker. */
+const staleMetadataMs = 2_000;
+/** The errors of a broker whose metadata is ahead of this one's, or behind it. */
+const leadershipErrors: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_ID]);
 /** A request that arrives this soon after a broker's failure may have been sent before the producer noticed that failure. */
 const inFlightMs = 100;
 /** How long a stopping broker waits for the producers to close their side, and for the last forwarded writes. */
@@ -115,11 +119,12 @@ export class KafkajsSends {
     return forwards;
   }
 
-  /** If the leader does not store the records, the result keeps its error, so that the producer asks that leader itself. */
+  /** The result becomes the leader's, whether a success or an error. It is unchanged only if no leader responds in time. */
   async #forward({ name, topicId }: TopicResult, result: PartitionResult, records: Uint8Array | null): Promise<void> {
     const { nodeId, clock, timers, image, peers } = this.#options;
     const topicData = [{ name, topicId, partitionData: [{ index: result.index, records }] }];
-    const deadlineMs = clock.monotonicMs() + forwardTimeoutMs;
+    const startMs = clock.monotonicMs();
+    const deadlineMs = startMs + forwardTimeoutMs;
     for (let timeoutMs = forwardTimeoutMs; timeoutMs > 0; timeoutMs = Math.floor(deadlineMs - clock.monotonicMs())) {
       const leader = image().partition(topicId, result.index)?.leader ?? -1;
       if (leader < 0) return;
@@ -128,8 +133,9 @@ export class KafkajsSends {
         const { responses } = await peers.call(leader, peerApis.produce, { request, timeoutMs });
         const response = responses[0]?.partitionResponses[0];
         if (response?.errorCode === ErrorCode.NONE) return result.succeed(response);
-        // Another broker can be ahead of this one's metadata, or behind it.
-        if (response?.errorCode !== ErrorCode.NOT_LEADER_OR_FOLLOWER || leader === nodeId) return;
+        if (response === undefined) return;
+        if (!leadershipErrors.has(response.errorCode)) return result.fail(response.errorCode as ErrorCode, response.errorMessage);
+        if (leader === nodeId && clock.monotonicMs() - startMs >= staleMetadataMs) return;
       } catch (error) {
         if (!(error instanceof PeerError)) throw error;
       }

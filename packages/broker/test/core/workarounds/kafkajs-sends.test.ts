@@ -9,19 +9,23 @@ import type { PeerClient } from '../../../src/core/peers/peer-client.ts';
 import { KafkajsSends } from '../../../src/core/workarounds/kafkajs-sends.ts';
 import { WorkaroundSwitches } from '../../../src/core/workarounds/switches.ts';
 
-/** `errors` are the new leader's responses to the first forwarded writes. It stores all later ones. */
-function setUp({ errors = [] as ErrorCode[], disabled = [] as string[], lastFailureMs = -Infinity } = {}) {
+/**
+ * `errors` are the responses to the first forwarded writes, and all later ones are stored. Each call takes 100 ms. The metadata
+ * names this broker as the leader until `staleMs`.
+ */
+function setUp({ errors = [] as ErrorCode[], disabled = [] as string[], lastFailureMs = -Infinity, staleMs = 0 } = {}) {
   const forwarded: number[] = [];
-  const call = (_leader: number, _api: unknown, { request }: { request: ProduceRequest }) => {
+  const call = (leader: number, _api: unknown, { request }: { request: ProduceRequest }) => {
+    if (leader === 1) errors.unshift(notLeader);
     forwarded.push(request.topicData[0]?.partitionData[0]?.records?.[0] ?? -1);
     const response = { errorCode: errors.shift() ?? ErrorCode.NONE, baseOffset: 42, logAppendTimeMs: -1, logStartOffset: 0 };
     return Promise.resolve({ responses: [{ partitionResponses: [response] }] });
   };
   const sends = new KafkajsSends({
     nodeId: 1,
-    clock: { monotonicMs: () => 1_000, wallMs: () => 0 },
+    clock: { monotonicMs: () => 1_000 + 100 * forwarded.length, wallMs: () => 0 },
     timers: { setTimer: (_delayMs, callback) => ({ cancel: clearImmediate.bind(null, setImmediate(callback)) }) },
-    image: () => ({ partition: () => ({ leader: 2 }) }) as unknown as MetadataImage,
+    image: () => ({ partition: () => ({ leader: 100 * forwarded.length < staleMs ? 1 : 2 }) }) as unknown as MetadataImage,
     peers: { call } as unknown as PeerClient,
     lostPeers: { lastFailureMs },
     switches: new WorkaroundSwitches(() => disabled),
@@ -59,8 +63,19 @@ test("a connection's writes are forwarded in the order in which they arrived", a
   assert.deepEqual(forwarded, [1, 2]);
 });
 
-test('a write keeps its error if the new leader rejects it, its topic has checks, or forwarding is disabled', async () => {
-  assert.equal((await setUp({ errors: [ErrorCode.MESSAGE_TOO_LARGE] }).write(1, notLeader)).errorCode, notLeader);
+test('a former leader waits for its metadata to name its successor, but for at most two seconds', async () => {
+  assert.equal((await setUp({ staleMs: 500 }).write(1, notLeader)).errorCode, ErrorCode.NONE);
+  const { write, forwarded } = setUp({ staleMs: Infinity });
+  assert.equal((await write(1, notLeader)).errorCode, notLeader);
+  assert.equal(forwarded.length, 20);
+});
+
+test("the producer gets the new leader's error, because its retry could skip that leader and succeed", async () => {
+  for (const error of [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.NOT_ENOUGH_REPLICAS])
+    assert.equal((await setUp({ errors: [error] }).write(1, notLeader)).errorCode, error);
+});
+
+test('a write keeps its error if its topic has checks, or forwarding is disabled', async () => {
   assert.equal((await setUp().write(1, notLeader, false)).errorCode, notLeader);
   assert.equal((await setUp({ disabled: ['kafkajs-forward'] }).write(1, notLeader)).errorCode, notLeader);
   assert.equal((await setUp().write(1, ErrorCode.CORRUPT_MESSAGE)).errorCode, ErrorCode.CORRUPT_MESSAGE);
