@@ -27,7 +27,7 @@ import { markedSource, openTransactionWarnings, withStatusWarnings } from '../co
 import { exitCodes, MissingName, UsageError } from '../failure.ts';
 import { flag, integer, namesFrom, repeated, text } from '../input/options.ts';
 import { watchTopics } from '../input/pin-topics.ts';
-import { parsePairs, parsePattern } from '../input/quantities.ts';
+import { parseLong, parsePairs, parsePattern } from '../input/quantities.ts';
 import { parseOffsetRanges } from '../input/offset-ranges.ts';
 import { unescapeValues } from '../input/record-reader.ts';
 import { unknownNames } from '../input/suggest.ts';
@@ -58,7 +58,7 @@ export const command = defineCommand({
       .option('release', flag('With --share: release the records, so that they are redelivered'))
       .option('max-messages', { ...integer('max-messages', 'Exit after this many records', { min: 1 }), alias: 'n' })
       .option('exit', { ...flag('Exit at the current end of the log'), alias: 'e' })
-      .option('timeout-ms', integer('timeout-ms', 'Exit if no record arrives for this long', { min: 1 }))
+      .option('timeout-ms', integer('timeout-ms', 'Exit if no record arrives for this long', { min: 1 }, parseLong))
       .option('format', { ...text('format', 'json, csv, or a format string such as "%t[%p]@%o %k=%v"'), alias: 'f' })
       .options(selectionOptions)
       .option('latest', latestOption)

@@ -23,10 +23,11 @@ export function integer(
   name: string,
   describe: string,
   range: IntegerRange = {},
+  parse: typeof parseInteger = parseInteger,
 ): TextOption & { readonly coerce: (value: unknown) => number | undefined } {
   const coerce = (value: unknown): number | undefined => {
     const given = single(value, name);
-    return given === undefined ? undefined : parseInteger(given, `--${name}`, range);
+    return given === undefined ? undefined : parse(given, `--${name}`, range);
   };
   return { type: 'string', requiresArg: true, describe, coerce };
 }

@@ -11,6 +11,7 @@ export { formatBytes, formatDuration, type IntegerRange } from '@jackdaw/base/no
 
 /** Parses a duration such as "30s", "1h30m" or "PT5M". A plain number is milliseconds, and may have a fraction. */
 export function parseDuration(text: string, option: string): number {
+  if (isHugeLong(text)) return Number.MAX_SAFE_INTEGER;
   const durationMs = /^\d+\.\d+$/.test(text) ? Number(text) : parseDurationText(text);
   if (typeof durationMs === 'string') throw new UsageError(`${option}: ${durationMs}`);
   return durationMs;
@@ -70,8 +71,11 @@ export function parseInteger(text: string, option: string, range: IntegerRange =
  * configs use the largest long for "no limit".
  */
 export function parseLong(text: string, option: string, range: Pick<IntegerRange, 'min'> = {}): number {
-  const isCapped = /^\+?\d+$/.test(text) && BigInt(text) > Number.MAX_SAFE_INTEGER && BigInt(text) < 2n ** 63n;
-  return isCapped ? Number.MAX_SAFE_INTEGER : parseInteger(text, option, range);
+  return isHugeLong(text) ? Number.MAX_SAFE_INTEGER : parseInteger(text, option, range);
+}
+
+function isHugeLong(text: string): boolean {
+  return /^\+?\d+$/.test(text) && BigInt(text) > Number.MAX_SAFE_INTEGER && BigInt(text) < 2n ** 63n;
 }
 
 /** Compiles a regular expression that must match a whole name. */

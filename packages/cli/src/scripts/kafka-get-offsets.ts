@@ -3,7 +3,7 @@
  */
 import { listOffsets, listTopics, type TopicPartition } from '@jackdaw/client';
 import { CommandError, UsageError } from '../failure.ts';
-import { parseInteger } from '../input/quantities.ts';
+import { parseInteger, parseLong } from '../input/quantities.ts';
 import { adminConnection, connectionOptions } from './connection-options.ts';
 import { partitionName } from './groups/group-selection.ts';
 import { expectWithout, warnOfOperands } from './option-rules.ts';
@@ -53,7 +53,7 @@ export const script: KafkaScript = {
 
 function parseTime(text: string): number {
   if (timeNames.includes(text)) return -1 - timeNames.indexOf(text);
-  if (/^-?\d+$/.test(text)) return parseInteger(text, '--time', { min: -timeNames.length });
+  if (/^-?\d+$/.test(text)) return parseLong(text, '--time', { min: -timeNames.length });
   throw new UsageError(`--time: "${text}" is not a time`, `use milliseconds since 1970, or one of ${timeNames.join(', ')}`);
 }
 

@@ -69,6 +69,7 @@ test('sizes and durations are formatted with readable units', () => {
 
 test("Java's largest long is accepted as the largest number, and anything beyond it is rejected", () => {
   assert.equal(parseLong('9223372036854775807', 'max.block.ms'), Number.MAX_SAFE_INTEGER);
+  assert.equal(parseDuration('9223372036854775807', '--timeout'), Number.MAX_SAFE_INTEGER);
   assert.equal(parseLong('-1', '--timeout-ms'), -1);
   assert.throws(() => parseLong('9223372036854775808', 'max.block.ms'), UsageError);
   assert.throws(() => parseLong('-1', 'max.block.ms', { min: 0 }), UsageError);

@@ -17,7 +17,7 @@ import {
 } from '@jackdaw/client';
 import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
-import { parseDuration, parseInteger, parseTimestamp } from '../../input/quantities.ts';
+import { parseDuration, parseLong, parseTimestamp } from '../../input/quantities.ts';
 import { readGroupPlansFile } from '../../offset-plan.ts';
 import { inHashOrder } from '../../output/java-hash-order.ts';
 import { kafkaTable } from '../../output/kafka-table.ts';
@@ -80,9 +80,9 @@ function parseTarget(name: Exclude<keyof typeof scenarioOptions, 'from-file'>, t
     case 'to-current':
       return { kind: 'current' };
     case 'to-offset':
-      return { kind: 'offset', offset: parseInteger(text, '--to-offset') };
+      return { kind: 'offset', offset: parseLong(text, '--to-offset') };
     case 'shift-by':
-      return { kind: 'shift', by: parseInteger(text, '--shift-by') };
+      return { kind: 'shift', by: parseLong(text, '--shift-by') };
     // The CLI's parsers would read a plain number as milliseconds, which Kafka's tool rejects.
     case 'to-datetime':
       if (!text.includes('T'))

@@ -4,11 +4,12 @@
  * Unlike Kafka's tool, it stops with exit code 1 once a record has failed.
  */
 import { randomUUID } from 'node:crypto';
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Producer, TransactionalProducer } from '@jackdaw/client';
 import { UsageError } from '../../failure.ts';
 import { parseInteger } from '../../input/quantities.ts';
 import type { Output } from '../../output/output.ts';
+import { sleep } from '../../sleep.ts';
 import { ClientConfig } from '../console/client-config.ts';
 import { deprecatedOptions, givenName, propertiesOfOptions, type Renames } from '../console/console-args.ts';
 import { producerOptionsOf, recordOverheadBytes, waitForTopic } from '../console/producer-setup.ts';
