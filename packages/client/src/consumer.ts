@@ -236,9 +236,12 @@ export class Consumer {
       else if (!this.#busyNodes.has(source)) byLeader.set(source, [...(byLeader.get(source) ?? []), state]);
     }
     if (lacksLeader) this.#runInBackground(() => this.#refreshMetadata());
-    // A broker takes one fetch at a time. While partitions hold its last response, wait until they can join the next fetch,
-    // unless another partition has run out of records in the middle of its backlog.
+    // A broker takes one fetch at a time, and holds it for `maxWaitMs` if it finds no records. So wait for the partitions that
+    // still have records to process and more to fetch, unless another partition has run out in the middle of its backlog.
     const holding = new Set(active.map((state) => state.nextResponse?.nodeId));
+    if (!this.#options.readsAhead) {
+      for (const state of active) if (hasBuffered(state) && hasBacklog(state)) holding.add(this.#sourceOf(state));
+    }
     for (const [leader, states] of byLeader) {
       if (holding.has(leader) && !states.some((state) => !hasBuffered(state) && hasBacklog(state))) continue;
       void this.#fetch(leader, states);

@@ -24,7 +24,11 @@ interface Scene {
 }
 
 /** `ends` has each partition's end offset. A fetch that finds no records gets no response, like a long poll. */
-async function start(context: TestContext, ends: readonly number[], corruptOffset = -1): Promise<Scene> {
+async function start(
+  context: TestContext,
+  ends: readonly number[],
+  { corruptOffset = -1, readsAhead = true } = {},
+): Promise<Scene> {
   const fetches: string[] = [];
   const events = new EventEmitter();
   const batchAt = (baseOffset: number): Uint8Array => {
@@ -52,7 +56,7 @@ async function start(context: TestContext, ends: readonly number[], corruptOffse
     return true;
   });
   const cluster = await Cluster.connect({ bootstrapServers: broker.address });
-  const consumer = new Consumer(cluster, { readsAhead: true, maxPollRecords: 1 });
+  const consumer = new Consumer(cluster, { readsAhead, maxPollRecords: 1 });
   context.after(async () => {
     await consumer.close();
     await cluster.close();
@@ -79,7 +83,7 @@ test('the next records are fetched while others are buffered, without moving the
 });
 
 test('a corrupt batch is reported only after the records before it', async (context) => {
-  const { waitForFetches, next } = await start(context, [100], 2);
+  const { waitForFetches, next } = await start(context, [100], { corruptOffset: 2 });
   assert.equal(await next(), 0);
   await waitForFetches(2);
   assert.equal(await next(), 1);
@@ -100,4 +104,10 @@ test("an idle partition's long poll does not hold up another partition's backlog
     assert.equal(await next(), offset);
     await waitForFetches(Math.min(4, 2 + (offset >> 1)));
   }
+});
+
+test("without readsAhead, an idle partition's long poll does not hold up another partition's backlog", async (context) => {
+  const { fetches, next } = await start(context, [6, 0], { readsAhead: false });
+  for (let offset = 0; offset < 6; offset++) assert.equal(await next(), offset);
+  assert.deepEqual(fetches.slice(0, 3), ['0@0 1@0', '0@2 1@0', '0@4 1@0'], 'the idle partition is part of every fetch');
 });
