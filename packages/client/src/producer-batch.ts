@@ -115,6 +115,8 @@ export class PartitionQueue {
   readonly key: string;
   /** The batch that is still accepting records. */
   open: ProducerBatch | undefined;
+  /** The size at which the open batch is closed. */
+  batchSizeBytes = 0;
   /** Closed batches in the order in which they must reach the broker. */
   readonly ready: ProducerBatch[] = [];
   readonly inFlight = new Set<ProducerBatch>();

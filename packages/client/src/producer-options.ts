@@ -14,6 +14,8 @@ export interface ProducerOptions {
   readonly lingerMs?: number;
   /** A batch is closed at this many bytes of records, before compression; default 16 KiB. */
   readonly batchSizeBytes?: number;
+  /** Chooses the batch size by topic instead. Records without a key still move to another partition after `batchSizeBytes`. */
+  readonly batchSizeBytesOf?: (topic: string) => number;
   /** The maximum size of a request. Default 1 MiB. */
   readonly maxRequestSizeBytes?: number;
   /** A larger record is rejected. Defaults to `maxRequestSizeBytes`, above which a record gets a request of its own. */

@@ -30,6 +30,7 @@ export class Producer {
   readonly #partitioner: StickyPartitioner;
   readonly #keyPartitioner: (typeof keyPartitioners)[PartitionerName];
   readonly #missingTopics: MissingTopics;
+  readonly #batchSizeBytesOf: (topic: string) => number;
   /** With `roundRobin`, the number of records that each topic has been sent. */
   readonly #roundRobinCounts: Map<string, number> | undefined;
   /**
@@ -49,6 +50,7 @@ export class Producer {
     this.#partitioner = new StickyPartitioner(this.#options.batchSizeBytes, this.#platform.random);
     this.#keyPartitioner = keyPartitioners[options.partitioner ?? 'java'];
     this.#missingTopics = new MissingTopics(this.#platform.clock, options.onTopicDeleted);
+    this.#batchSizeBytesOf = options.batchSizeBytesOf ?? (() => this.#options.batchSizeBytes);
     this.#roundRobinCounts = options.roundRobin === true ? new Map() : undefined;
     if (this.#options.compression !== 'none' && cluster.options.codecs === undefined) {
       throw new RangeError(`compression ${this.#options.compression} requires the client's codecs option`);
@@ -114,14 +116,14 @@ export class Producer {
   }
 
   #place(queue: PartitionQueue, record: PendingRecord): void {
-    const { batchSizeBytes, lingerMs } = this.#options;
-    if (queue.open !== undefined && queue.open.sizeBytes + record.sizeBytes > batchSizeBytes) this.#closeBatch(queue);
+    if (queue.open !== undefined && queue.open.sizeBytes + record.sizeBytes > queue.batchSizeBytes) this.#closeBatch(queue);
     const isNew = queue.open === undefined;
+    if (isNew) queue.batchSizeBytes = this.#batchSizeBytesOf(queue.topic);
     const batch = (queue.open ??= new ProducerBatch(queue, this.#platform.clock.monotonicMs()));
     batch.add(record);
     this.#bufferedBytes += record.sizeBytes;
-    if (batch.sizeBytes >= batchSizeBytes) this.#closeBatch(queue);
-    else if (isNew) this.#sender.wakeWithin(lingerMs);
+    if (batch.sizeBytes >= queue.batchSizeBytes) this.#closeBatch(queue);
+    else if (isNew) this.#sender.wakeWithin(this.#options.lingerMs);
   }
 
   #closeBatch(queue: PartitionQueue): void {
