@@ -1,6 +1,6 @@
 // Bundles the CLI, the test cluster and all their imports into one file, packages/cli/dist/jackdaw.cjs, with a V8 code cache
 // next to it. A process that loads one precompiled file starts in a third of the time of one that resolves seven hundred
-// modules (docs/decisions/0010-one-file-to-start.md).
+// modules (docs/decisions/0010-one-file-to-start.md). jackdaw-client.cjs is the same without the broker.
 //
 // This script also builds everything else that is shipped. It works straight from the sources, checks no types, and skips the
 // parts that are fresh. With --without-cli, it builds only the bundles that the separate modules need.
@@ -12,7 +12,7 @@ import { createHash } from 'node:crypto';
 import { build } from 'esbuild';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { bundle, codeCaches, idLength, readCache } from '../packages/cli/bin/bundle.js';
+import { bundles, idLength, needsBroker, readCache } from '../packages/cli/bin/bundle.js';
 import { compiledPath } from '../packages/cli/bin/freshness.js';
 import { bundleQueue } from './bundle-queue.mjs';
 import { writeDeclarations } from './declarations.mjs';
@@ -24,10 +24,14 @@ import { buildPart, lockBuild, stamped, write, writeStamp } from './stamps.mjs';
 
 /** @typedef {import('./stamps.mjs').Built} Built */
 
+const bundle = bundles.broker.source;
+const codeCaches = Object.values(bundles).map(({ cache }) => cache);
+
 /** The bundle's entry module. The testing package is evaluated lazily, like the CLI's own commands. */
 const entry = `export { machineMemoryBytes, main } from './packages/cli/src/main.ts';
 export const testing = () => require('./packages/testing/src/installed.ts');
 export const systemFiles = () => require('./packages/log/src/system-files.ts');`;
+const clientEntry = `export { main } from './packages/cli/src/main.ts';`;
 /** The entry points of the broker's worker threads, keyed by the name of their output file in packages/broker/dist. */
 const threads = {
   'scan-thread': 'packages/broker/src/web/console/scan-thread-main.ts',
@@ -163,6 +167,55 @@ module.exports = binding;`,
 });
 
 /**
+ * An esbuild plugin that leaves out the broker and its storage engine. The commands that import them stay, because the suggestion
+ * for a mistyped command needs their options.
+ * @type {import('esbuild').Plugin}
+ */
+const withoutBroker = {
+  name: 'without the broker',
+  setup(builder) {
+    builder.onResolve({ filter: /^@jackdaw\/(broker(\/.*)?|log)$/ }, ({ path, kind }) =>
+      kind === 'dynamic-import' ? { path, external: true } : { errors: [{ text: `the CLI must import ${path} lazily` }] },
+    );
+    builder.onEnd(({ metafile }) => expectNoBrokerIn(metafile?.inputs ?? {}));
+  },
+};
+
+/**
+ * Fails the build if a command or script imports what `withoutBroker` leaves out, but `needsBroker` does not know it.
+ * @param {import('esbuild').Metafile['inputs']} inputs
+ */
+function expectNoBrokerIn(inputs) {
+  const isTable = (/** @type {string} */ path) => /cli\/src\/(manifest|scripts\/script-table)\.ts$/.test(path);
+  const reached = new Set(Object.keys(inputs).filter(isTable));
+  for (const importer of reached) {
+    for (const { path, original = '' } of inputs[importer]?.imports ?? []) {
+      if (path.startsWith('@jackdaw/')) throw new Error(`a client command reaches ${path} through ${importer}; see needsBroker`);
+      if (!isTable(importer) || !needsBroker(/^\.\/(?:commands\/)?([\w-]+)/.exec(original)?.[1] ?? '')) reached.add(path);
+    }
+  }
+}
+
+/**
+ * An esbuild plugin that loads the larger of Node's modules when one of their exports is first used. Most commands use none of
+ * them, and together they take a sixth of a start.
+ * @type {import('esbuild').Plugin}
+ */
+const lateBuiltins = {
+  name: 'late built-in modules',
+  setup(builder) {
+    builder.onResolve({ filter: /^node:(child_process|crypto|fs\/promises|https?|tls|zlib)$/ }, ({ path, importer }) =>
+      importer.endsWith('.ts') ? { path, namespace: 'late-builtin' } : undefined,
+    );
+    builder.onLoad({ filter: /.*/, namespace: 'late-builtin' }, ({ path }) => ({
+      contents: `let real;
+for (const name of ${JSON.stringify(Object.keys(process.getBuiltinModule(path) ?? {}))})
+  Object.defineProperty(exports, name, { get: () => (real ??= process.getBuiltinModule(${JSON.stringify(path)}))[name] });`,
+    }));
+  },
+};
+
+/**
  * Helpers at the top of the bundle that compute each module's original location. `__oneFile` is the bundle's path; it has that
  * name because some modules declare their own `__dirname`.
  */
@@ -178,20 +231,16 @@ function projectPath(path) {
 }
 
 /**
- * Builds the CLI's bundle, and then its code cache.
+ * Builds the CLI's bundles, and then their code caches.
  * @param {Promise<unknown>} otherParts The broker that warms the cache needs them.
  * @returns {Promise<Built>}
  */
 async function bundleCli(otherParts) {
-  const { outputFiles, metafile } = await build({
-    ...fromSources,
-    stdin: { contents: entry, resolveDir: root },
-    outfile: bundle,
-    plugins: [ownPlace(dirname(bundle)), lateStringWidth, noReflection, asciiCel, nativeLevel],
-    banner: { js: prologue },
-    legalComments: 'inline',
-  });
-  write(bundle, wrapped(asciiOf(textOf(outputFiles))));
+  // The client bundle's inputs are a subset of the other one's.
+  const [metafile] = await Promise.all([
+    writeBundle(bundle, entry, [noReflection, nativeLevel]),
+    writeBundle(bundles.client.source, clientEntry, [withoutBroker, lateBuiltins]),
+  ]);
   const prebuilds = projectFiles('node_modules/classic-level/prebuilds/').map((from) => {
     const to = from.replace('node_modules/classic-level', 'packages/cli/dist');
     const binary = readFileSync(root + from);
@@ -203,8 +252,27 @@ async function bundleCli(otherParts) {
   makeCodeCache();
   // The other inputs are the entry module and the modules that the patches make up.
   const inputs = Object.keys(metafile.inputs).filter((path) => !/^(<stdin>|late:|binding:)/.test(path));
-  const caches = Object.values(codeCaches).filter(existsSync).map(projectPath);
-  return { inputs: [...inputs, 'packages/cli/bin/bundle.js'], outputs: [projectPath(bundle), ...caches, ...prebuilds] };
+  const caches = codeCaches.filter(existsSync).map(projectPath);
+  const sources = Object.values(bundles).map(({ source }) => projectPath(source));
+  return { inputs: [...inputs, 'packages/cli/bin/bundle.js'], outputs: [...sources, ...caches, ...prebuilds] };
+}
+
+/**
+ * @param {string} outfile
+ * @param {string} contents The entry module.
+ * @param {import('esbuild').Plugin[]} plugins
+ */
+async function writeBundle(outfile, contents, plugins) {
+  const { outputFiles, metafile } = await build({
+    ...fromSources,
+    stdin: { contents, resolveDir: root },
+    outfile,
+    plugins: [ownPlace(dirname(outfile)), lateStringWidth, asciiCel, ...plugins],
+    banner: { js: prologue },
+    legalComments: 'inline',
+  });
+  write(outfile, wrapped(asciiOf(textOf(outputFiles))));
+  return metafile;
 }
 
 /** The code cache is optional and only speeds up startup. */
@@ -293,7 +361,7 @@ async function buildAll() {
   }
   // Only the Node.js release that made a code cache can use it. Removing another release's cache makes the CLI's part stale.
   if (existsSync(bundle) && readCache(readFileSync(bundle, 'latin1'), 'broker') === undefined)
-    for (const path of Object.values(codeCaches)) rmSync(path, { force: true });
+    for (const path of codeCaches) rmSync(path, { force: true });
   const parts = await Promise.all([forModules, part('cli', () => bundleCli(forModules)), part('types', writeDeclarations)]);
   const files = [...parts[0].flat(), ...parts[1], ...parts[2], stamped('packages/schemas/NOTICE')];
   const licenses = 'packages/cli/dist/licenses.txt';

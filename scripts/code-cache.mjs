@@ -1,4 +1,4 @@
-// Creates the V8 code caches of the bundle (scripts/bundle.mjs). V8 compiles most functions lazily, so a cache made before the
+// Creates the V8 code caches of the bundles (scripts/bundle.mjs). V8 compiles most functions lazily, so a cache made before the
 // code has run would be nearly empty. This script therefore starts and stops a broker in a temporary directory first, as `jackdaw
 // server start` does. Meanwhile it runs again with the broker's address, and makes the cache of the client commands.
 import { spawn } from 'node:child_process';
@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import v8 from 'node:v8';
-import { codeCaches, loadBundle } from '../packages/cli/bin/bundle.js';
+import { bundles, loadBundle } from '../packages/cli/bin/bundle.js';
 
 const limitMs = 30_000;
 const pollMs = 50;
@@ -72,13 +72,14 @@ const address = process.argv[2];
 setTimeout(() => process.exit(1), limitMs).unref();
 // A broker changes V8's flags (packages/cli/src/heap), but a code cache is valid only for the flags that it was created with.
 v8.setFlagsFromString = () => undefined;
-const { exports, cacheHeader, script } = loadBundle(null);
+const name = address === undefined ? 'broker' : 'client';
+const { exports, cacheHeader, script } = loadBundle(name, false);
 if (address === undefined) {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-code-cache-'));
   process.on('exit', () => exports.systemFiles().removeTree(directory));
   await runBroker(exports.main, directory);
 } else await runClientCommands(exports.main, address);
-const codeCache = codeCaches[address === undefined ? 'broker' : 'client'];
+const codeCache = bundles[name].cache;
 const temporary = `${codeCache}.${process.pid}.tmp`;
 writeFileSync(temporary, Buffer.concat([Buffer.from(cacheHeader, 'latin1'), script.createCachedData()]));
 renameSync(temporary, codeCache);

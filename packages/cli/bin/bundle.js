@@ -1,4 +1,4 @@
-// Loads the single-file CLI bundle that scripts/bundle.mjs builds. Uses the V8 bytecode cached at build time if it
+// Loads one of the single-file CLI bundles that scripts/bundle.mjs builds. Uses the V8 bytecode cached at build time if it
 // matches this bundle and this Node build (docs/decisions/0010-one-file-to-start.md).
 const { existsSync, readFileSync, statSync } = require('node:fs');
 const { createRequire } = require('node:module');
@@ -6,6 +6,7 @@ const path = require('node:path');
 const { Script } = require('node:vm');
 
 /**
+ * The client bundle exports only `main`.
  * @typedef {object} BundleExports
  * @property {typeof import('../dist/src/main.js').main} main
  * @property {typeof import('../dist/src/main.js').machineMemoryBytes} machineMemoryBytes
@@ -13,16 +14,26 @@ const { Script } = require('node:vm');
  * @property {() => typeof import('../../log/dist/src/system-files.js')} systemFiles For scripts/code-cache.mjs.
  */
 
-const bundle = path.join(__dirname, '../dist/jackdaw.cjs');
 /**
- * The bytecode cache files, each a {@link cacheHeader} followed by the output of `createCachedData`. V8 loads all of a cache at
- * once, so commands that run no broker have their own, without the broker's bytecode.
+ * The bundles and their bytecode caches. A cache is a {@link cacheHeader} followed by the output of `createCachedData`. A process
+ * reads all of both files, so the commands that need no broker code have a smaller pair.
  */
-const codeCaches = {
-  broker: path.join(__dirname, '../dist/jackdaw.cache'),
-  client: path.join(__dirname, '../dist/jackdaw-client.cache'),
+const bundles = {
+  broker: { source: path.join(__dirname, '../dist/jackdaw.cjs'), cache: path.join(__dirname, '../dist/jackdaw.cache') },
+  client: {
+    source: path.join(__dirname, '../dist/jackdaw-client.cjs'),
+    cache: path.join(__dirname, '../dist/jackdaw-client.cache'),
+  },
 };
-/** @typedef {keyof typeof codeCaches} CacheName */
+/** @typedef {keyof typeof bundles} BundleName */
+
+/**
+ * Whether this is the name of a command or script that cannot run from the client bundle.
+ * @param {string} word
+ */
+function needsBroker(word) {
+  return /^(server|dev|backup|restore)$|kafka-(server|storage|run-class)/.test(word);
+}
 
 /** An installed package and the image have no build scripts. */
 const isClone = existsSync(path.join(__dirname, '../../../scripts/bundle.mjs'));
@@ -38,8 +49,9 @@ const idLength = 72;
  * @returns {Promise<Pick<BundleExports, 'main' | 'machineMemoryBytes'>>}
  */
 async function loadCli() {
-  const cache = process.argv[2] === 'server' ? 'broker' : 'client';
-  const cli = usesModules() ? await import('../dist/src/main.js') : loadFreshBundle(cache);
+  // Options can precede the command, so every argument counts. A topic with such a name only makes the start slower.
+  const name = process.argv.slice(2).some(needsBroker) ? 'broker' : 'client';
+  const cli = usesModules() ? await import('../dist/src/main.js') : loadFreshBundle(name);
   if (cli !== null) return cli;
   const hint = existsSync(path.join(__dirname, '../../../node_modules/esbuild'))
     ? 'fix the error above; if it names a missing package, run `npm ci` in the clone'
@@ -59,43 +71,49 @@ function usesModules() {
 
 /**
  * Returns the bundle's exports, or null if it is not built. In a clone, first rebuilds it if the sources have changed.
- * @param {CacheName} cache
+ * @param {BundleName} name
  */
-function loadFreshBundle(cache = 'broker') {
-  const changedMs = () => statSync(bundle, { throwIfNoEntry: false })?.ctimeMs;
+function loadFreshBundle(name = 'broker') {
+  const changedMs = () => statSync(bundles[name].source, { throwIfNoEntry: false })?.ctimeMs;
   const beforeMs = changedMs();
   // Compile before the check, because a start takes about 50 ms more CPU in the other order.
-  const compiled = beforeMs === undefined ? null : compileBundle(cache);
+  const compiled = beforeMs === undefined ? null : compileBundle(name, true);
   if (isClone && !require('./freshness.js').refreshBundle()) return null;
-  if (isClone && changedMs() !== beforeMs) return loadBundle(cache).exports;
-  return compiled === null ? null : evaluate(compiled.script);
+  if (isClone && changedMs() !== beforeMs) return loadBundle(name).exports;
+  return compiled === null ? null : evaluate(name, compiled.script);
 }
 
 /**
  * Compiles and evaluates the bundle, without checking that it is fresh.
- * @param {CacheName | null} cache
+ * @param {BundleName} name
  */
-function loadBundle(cache = 'broker') {
-  const compiled = compileBundle(cache);
-  return { ...compiled, exports: evaluate(compiled.script) };
+function loadBundle(name = 'broker', usesCache = true) {
+  const compiled = compileBundle(name, usesCache);
+  return { ...compiled, exports: evaluate(name, compiled.script) };
 }
 
-/** @param {CacheName | null} cache */
-function compileBundle(cache) {
+/**
+ * @param {BundleName} name
+ * @param {boolean} usesCache
+ */
+function compileBundle(name, usesCache) {
+  const filename = bundles[name].source;
   // The build guarantees ASCII, so reading as latin1 avoids decoding and lets V8 use the bytes directly.
-  const source = readFileSync(bundle, 'latin1');
-  const cachedData = cache === null ? undefined : readCache(source, cache);
-  const script = new Script(source, { filename: bundle, cachedData });
+  const source = readFileSync(filename, 'latin1');
+  const cachedData = usesCache ? readCache(source, name) : undefined;
+  const script = new Script(source, { filename, cachedData });
   return { cacheHeader: cacheHeader(source), script, isCached: cachedData !== undefined && script.cachedDataRejected === false };
 }
 
 /**
  * The bundle is a function expression that takes the CommonJS module arguments and the bundle's path.
+ * @param {BundleName} name
  * @param {import('node:vm').Script} script
  */
-function evaluate(script) {
+function evaluate(name, script) {
+  const { source } = bundles[name];
   const module = { exports: /** @type {BundleExports} */ ({}) };
-  script.runInThisContext()(module.exports, createRequire(bundle), module, bundle);
+  script.runInThisContext()(module.exports, createRequire(source), module, source);
   return module.exports;
 }
 
@@ -114,11 +132,11 @@ function cacheHeader(source) {
 /**
  * Bytecode that belongs to this source and this Node.
  * @param {string} source
- * @param {CacheName} cache
+ * @param {BundleName} name
  */
-function readCache(source, cache) {
+function readCache(source, name) {
   try {
-    const bytes = readFileSync(codeCaches[cache]);
+    const bytes = readFileSync(bundles[name].cache);
     const header = cacheHeader(source);
     if (bytes.toString('latin1', 0, header.length) === header) return bytes.subarray(header.length);
   } catch {
@@ -127,4 +145,4 @@ function readCache(source, cache) {
   return undefined;
 }
 
-module.exports = { bundle, codeCaches, idLength, loadBundle, loadCli, loadFreshBundle, readCache };
+module.exports = { bundles, idLength, loadBundle, loadCli, loadFreshBundle, needsBroker, readCache };

@@ -2,7 +2,6 @@
  * Loads the broker package on demand, because it is large and most commands do not need it.
  */
 import type * as brokerPackage from '@jackdaw/broker';
-import type { Codecs } from '@jackdaw/protocol';
 import { expectNativeDatabase } from './native-database.ts';
 
 type BrokerPackage = typeof brokerPackage;
@@ -11,11 +10,4 @@ type BrokerPackage = typeof brokerPackage;
 export async function fromBroker<Name extends keyof BrokerPackage>(name: Name): Promise<BrokerPackage[Name]> {
   expectNativeDatabase();
   return (await import('@jackdaw/broker'))[name];
-}
-
-/** Loads only the compression codecs, without the rest of the broker. Also switches batch checksums to the native CRC. */
-export async function loadCodecs(): Promise<Codecs> {
-  const { installNodeRsCrc32c, nodeCodecs } = await import('@jackdaw/codecs');
-  installNodeRsCrc32c();
-  return nodeCodecs;
 }

@@ -6,7 +6,7 @@
  */
 import { maxTimerMs } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';
-import { loadCodecs } from './broker-package.ts';
+import { loadCodecs } from './load-codecs.ts';
 import type { GlobalArgs } from './global-args.ts';
 import { bareInvocation, invocationOf } from './invocation.ts';
 import type { ConnectOptions, Context } from './command.ts';
@@ -127,7 +127,10 @@ function openContext({ args, hasGracefulShutdown, connect: connectSelected }: Se
     bootstrap: settings.bootstrap,
     timeoutMs,
     env: process.env,
-    stdin: process.stdin,
+    // Node opens standard input on first use, and most commands do not read it.
+    get stdin() {
+      return process.stdin;
+    },
     signal: stop.signal,
     outputClosed: outputClosed.signal,
     properties: settings.properties,

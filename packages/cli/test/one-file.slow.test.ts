@@ -63,6 +63,24 @@ test('the bytecode cache is used when it matches, and ignored otherwise', (conte
   assert.equal(isCachedIn(copy), false, 'it belongs to another file');
 });
 
+test('a client command loads neither the broker nor the large modules of Node.js that it does not use', () => {
+  const loader = fileURLToPath(new URL('bundle.js', binaries));
+  const code = `const { main } = require(${JSON.stringify(loader)}).loadBundle('client').exports;
+main(['topic', 'list', '--help']).then(() => console.error(process.moduleLoadList.join('\\n')));`;
+  const { stdout, stderr } = spawnSync(process.execPath, ['--eval', code], { encoding: 'utf8' });
+  assert.match(stdout, /--regex/);
+  assert.match(stderr, /^NativeModule net$/m);
+  assert.doesNotMatch(stderr, /^NativeModule (https?|tls|zlib)$/m);
+  assert.doesNotMatch(readFileSync(new URL('../dist/jackdaw-client.cjs', binaries), 'latin1'), /^\/\/ packages\/broker\//m);
+});
+
+test("a mistyped broker command gets a suggestion, although it starts from the client's bundle", () => {
+  const args = [fileURLToPath(new URL('jackdaw.js', binaries)), 'sever', 'start', '--set', 'node.id=1'];
+  const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  assert.equal(status, 2);
+  assert.match(stderr, /did you mean `.* server start --set/);
+});
+
 for (const args of [['version'], ['--help'], ['server', 'start', '--help'], ['server', 'print-config', '-o', 'json']]) {
   test(`jackdaw ${args.join(' ')} prints the same output from the bundle and from the modules`, () => {
     const output = outputOf('jackdaw.js', args);

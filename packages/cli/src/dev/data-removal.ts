@@ -5,15 +5,14 @@
  * The check therefore relies on the broker's own directory lock.
  */
 import { randomUUID } from 'node:crypto';
-import { lockDirectory, NodeFs, StorageError, systemProcesses } from '@jackdaw/log';
 import { removeFile, removeTree, retryIfDenied } from '@jackdaw/log/system-files';
 import { CommandError } from '../failure.ts';
 import type { DevBroker } from './state-format.ts';
 import { changeState, expectBroker, expectState } from './state.ts';
 
 /** Deletes the brokers' data and logs. If any of them is still running, it throws and deletes nothing. */
-export function removeBrokerData(brokers: readonly DevBroker[]): void {
-  for (const broker of brokers) expectDataUnused(broker);
+export async function removeBrokerData(brokers: readonly DevBroker[]): Promise<void> {
+  for (const broker of brokers) await expectDataUnused(broker);
   for (const { dataDir, logFile } of brokers) {
     retryIfDenied(() => removeTree(dataDir));
     retryIfDenied(() => removeFile(logFile));
@@ -21,18 +20,19 @@ export function removeBrokerData(brokers: readonly DevBroker[]): void {
 }
 
 /** Removes a stopped broker from the state file and deletes its data and log. */
-export function forgetBroker(directory: string, id: number): void {
+export async function forgetBroker(directory: string, id: number): Promise<void> {
   const forgotten = expectBroker(expectState(directory), id);
-  expectDataUnused(forgotten);
+  await expectDataUnused(forgotten);
   changeState(directory, (state) => ({
     ...state,
     hasChanged: true,
     brokers: state.brokers.filter((broker) => broker.id !== id),
   }));
-  removeBrokerData([forgotten]);
+  await removeBrokerData([forgotten]);
 }
 
-function expectDataUnused({ id, dataDir }: DevBroker): void {
+async function expectDataUnused({ id, dataDir }: DevBroker): Promise<void> {
+  const { lockDirectory, NodeFs, StorageError, systemProcesses } = await import('@jackdaw/log');
   try {
     lockDirectory(new NodeFs(), dataDir, { processes: systemProcesses(), token: randomUUID() }).release();
   } catch (error) {

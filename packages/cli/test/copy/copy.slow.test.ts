@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { Cluster, describeConfigs, Producer, TransactionalProducer } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { loadCodecs } from '../../src/broker-package.ts';
+import { loadCodecs } from '../../src/load-codecs.ts';
 import { startClusterWithUser } from '../cluster-with-user.ts';
 import type { Finished } from '../jackdaw-process.ts';
 import { jackdaw } from '../warm-jackdaw.ts';

@@ -12,7 +12,7 @@ import {
 } from '@jackdaw/client';
 import { apis } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { loadCodecs } from '../../src/broker-package.ts';
+import { loadCodecs } from '../../src/load-codecs.ts';
 
 const values = Array.from({ length: 12 }, (_, i) => String(i).padEnd(300, '.'));
 /** With this limit, the target takes two records per batch. */

@@ -23,14 +23,12 @@ export function isScramMechanism(name: string): name is ScramMechanism {
   return Object.hasOwn(hashes, name);
 }
 
-const derive = promisify(pbkdf2);
-
 export function saltedPassword(
   mechanism: ScramMechanism,
   password: string,
   { salt, iterations }: { readonly salt: Uint8Array; readonly iterations: number },
 ): Promise<Buffer> {
-  return derive(password, salt, iterations, hashes[mechanism].bytes, hashes[mechanism].name);
+  return promisify(pbkdf2)(password, salt, iterations, hashes[mechanism].bytes, hashes[mechanism].name);
 }
 
 /** The synchronous version of `saltedPassword`. It blocks the event loop for a few milliseconds. */

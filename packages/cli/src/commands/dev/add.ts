@@ -52,7 +52,7 @@ export const command = defineCommand({
     } catch (error) {
       for (const { id } of added) {
         await stopBroker(expectBroker(expectState(directory), id));
-        forgetBroker(directory, id);
+        await forgetBroker(directory, id);
       }
       throw error;
     }

@@ -42,7 +42,7 @@ export const command = defineCommand({
     if (original === undefined || args.clean) changeState(directory, (latest) => ({ ...latest, upPid: undefined }));
     if (args.clean) {
       // Delete only what `dev up` created, in case the directory contains other files.
-      removeBrokerData(state.brokers);
+      await removeBrokerData(state.brokers);
       if (/^dev-[\w-]+$/.test(state.clusterId)) retryIfDenied(() => removeTree(join(directory, 'store', state.clusterId)));
       const left = removeSecurity(directory);
       if (left !== null) context.out.note(`kept unrelated files in ${left}`);

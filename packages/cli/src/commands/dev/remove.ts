@@ -47,7 +47,7 @@ export const command = defineCommand({
       updateBroker(directory, id, { process: null });
       const { brokers } = await describeCluster(cluster);
       if (brokers.some(({ nodeId }) => nodeId === id)) await unregisterBroker(cluster, id);
-      forgetBroker(directory, id);
+      await forgetBroker(directory, id);
       context.out.note(
         `removed broker ${id} and its data; the remaining brokers are ${others.brokers.map((one) => one.id).join(', ')}`,
       );

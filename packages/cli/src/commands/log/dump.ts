@@ -15,7 +15,7 @@ import {
   type Codecs,
   type DecodedRecord,
 } from '@jackdaw/protocol';
-import { loadCodecs } from '../../broker-package.ts';
+import { loadCodecs } from '../../load-codecs.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { CommandError, exitCodes, UsageError } from '../../failure.ts';
 import { expectNames, flag, integer, repeated } from '../../input/options.ts';

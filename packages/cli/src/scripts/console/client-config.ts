@@ -4,7 +4,7 @@
  */
 import { Cluster, type ClientOptions } from '@jackdaw/client';
 import { int32Max } from '@jackdaw/protocol';
-import { loadCodecs } from '../../broker-package.ts';
+import { loadCodecs } from '../../load-codecs.ts';
 import type { Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { isTuningProperty } from '../../input/client-properties.ts';
