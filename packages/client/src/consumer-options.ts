@@ -1,7 +1,7 @@
 /**
  * Consumer options. The defaults match Kafka's Java consumer.
  */
-import type { FetchedBytes, FetchedRecords } from './fetched-batches.ts';
+import type { FetchedBytes, FetchedRecords, RecordPrefilter } from './fetched-batches.ts';
 import type { TopicMetadata } from './metadata.ts';
 import type { TopicPartition } from './records.ts';
 
@@ -31,6 +31,11 @@ export interface ConsumerOptions {
    * Cannot be combined with `decode`. Default false.
    */
   readonly readsAhead?: boolean;
+  /**
+   * Lets the built-in decoder skip records that the caller would discard. The last record of each batch is always returned, so
+   * that a poll still shows that records are arriving.
+   */
+  readonly prefilter?: RecordPrefilter | undefined;
   /** The consumer's rack or zone. If the brokers allow it, the consumer fetches from a replica in that rack (KIP-392). */
   readonly rack?: string;
   /**
@@ -87,4 +92,12 @@ export interface ShareConsumerOptions {
   /** The maximum size of a fetch response. Default 50 MiB. */
   readonly maxBytes?: number;
   readonly rack?: string;
+}
+
+/**
+ * Returns the options for reading a backlog quickly. A small poll keeps its records in the CPU's cache, but each poll also visits
+ * every partition.
+ */
+export function bulkReadOptions(partitionCount: number): ConsumerOptions {
+  return { readsAhead: true, maxPollRecords: Math.max(500, 10 * partitionCount) };
 }

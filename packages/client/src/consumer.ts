@@ -4,12 +4,13 @@
  *
  * A partition is fetched again only after `poll` has returned its buffered records, so memory is bounded by one response per
  * broker. With `readsAhead` it is bounded by two. The second is handled only once the first has been returned, so positions and
- * errors are the same as without it.
+ * errors are the same as without it. Records are decoded only as `poll` returns them, so most of them never survive a garbage
+ * collection.
  *
  * Leader and epoch errors trigger a metadata refresh, and an out-of-range offset follows `autoOffsetReset`. With a rack, the
  * leader may redirect the consumer to a nearby replica; after an error there it returns to the leader.
  */
-import { asError, pushAll } from '@jackdaw/base';
+import { asError } from '@jackdaw/base';
 import {
   ErrorCode,
   isRetriable as isRetriableCode,
@@ -22,7 +23,7 @@ import { apis } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
 import type { Assignment, ConsumerOptions, StartPosition } from './consumer-options.ts';
 import { isRetriable, KafkaError } from './errors.ts';
-import { readFetched, type FetchedRecords } from './fetched-batches.ts';
+import { openFetched, type LazyRecords } from './fetched-batches.ts';
 import type { ClientPlatform } from './platform.ts';
 import { partitionKey, type ConsumedRecord, type TopicPartition } from './records.ts';
 import type { OpenTransaction } from './transaction-status.ts';
@@ -34,9 +35,8 @@ interface PartitionState extends TopicPartition {
   start: StartPosition | 'nearest' | undefined;
   /** The offset of the next fetch. Valid only when `start` is undefined. */
   fetchOffset: number;
-  buffered: ConsumedRecord[];
-  /** How many of the buffered records `poll` has returned. */
-  returnedCount: number;
+  /** The record that `poll` returns next, and the ones after it. Null if none is buffered. */
+  buffered: { next: ConsumedRecord; readonly rest: Iterator<ConsumedRecord> } | null;
   /** A response that arrived while records were still buffered, and the broker that sent it. */
   nextResponse: { readonly part: FetchPart; readonly nodeId: number } | null;
   /** The offset up to which the last fetch could have read, at this consumer's isolation level. Infinity before the first. */
@@ -66,9 +66,10 @@ let nextLane = 1;
 export class Consumer {
   readonly #cluster: Cluster;
   readonly #platform: ClientPlatform;
-  readonly #options: Required<Omit<ConsumerOptions, 'decode' | 'autoOffsetReset'>>;
+  readonly #options: Required<Omit<ConsumerOptions, 'decode' | 'prefilter' | 'autoOffsetReset'>>;
   readonly #autoOffsetReset: ConsumerOptions['autoOffsetReset'];
   readonly #decode: ConsumerOptions['decode'];
+  readonly #prefilter: ConsumerOptions['prefilter'];
   readonly #lane = `fetch-${nextLane++}`;
   #partitions = new Map<string, PartitionState>();
   readonly #busyNodes = new Set<number>();
@@ -96,6 +97,7 @@ export class Consumer {
     };
     this.#autoOffsetReset = options.autoOffsetReset;
     this.#decode = options.decode;
+    this.#prefilter = options.prefilter;
     if (this.#options.readsAhead && this.#decode !== undefined) throw new RangeError('readsAhead cannot be combined with decode');
   }
 
@@ -137,9 +139,9 @@ export class Consumer {
 
   /** Returns the offset of the next record that `poll` will return, or undefined until the start position is resolved. */
   position(topic: string, partition: number): number | undefined {
-    const { buffered, returnedCount: handedOut, start, fetchOffset } = this.#expect(topic, partition);
+    const { buffered, start, fetchOffset } = this.#expect(topic, partition);
     if (typeof start === 'number') return start;
-    return buffered[handedOut]?.offset ?? (start === undefined ? fetchOffset : undefined);
+    return buffered?.next.offset ?? (start === undefined ? fetchOffset : undefined);
   }
 
   /** Returns the high watermark from the last fetch, or undefined before the first. */
@@ -205,18 +207,30 @@ export class Consumer {
     const taken: ConsumedRecord[] = [];
     for (const [key, state] of this.#partitions) {
       if (state.isPaused || !hasBuffered(state)) continue;
-      const records = state.buffered.slice(
-        state.returnedCount,
-        state.returnedCount + this.#options.maxPollRecords - taken.length,
-      );
-      state.returnedCount += records.length;
-      pushAll(taken, records);
       // Move the partition to the end of the map, so that a busy one cannot starve the others.
       this.#partitions.delete(key);
       this.#partitions.set(key, state);
+      this.#takeFrom(state, taken);
       if (taken.length >= this.#options.maxPollRecords) break;
     }
     return taken;
+  }
+
+  #takeFrom(state: PartitionState, taken: ConsumedRecord[]): void {
+    const { buffered } = state;
+    if (buffered === null) return;
+    try {
+      while (state.buffered !== null && taken.length < this.#options.maxPollRecords) {
+        taken.push(buffered.next);
+        const following = buffered.rest.next();
+        if (following.done === true) state.buffered = null;
+        else buffered.next = following.value;
+      }
+    } catch (error) {
+      // Go back to the record that could not be decoded. This also discards a response that was read ahead.
+      this.seek(state.topic, state.partition, buffered.next.offset + 1);
+      this.#onFailure(error);
+    }
   }
 
   /** Starts resolving unknown positions and leaders, and sends a fetch to every broker that has none in flight. */
@@ -403,10 +417,10 @@ export class Consumer {
     const { partition, fetchOffset: fromOffset } = state;
     const fetched = { topic, partition, bytes, fromOffset, aborted };
     if (this.#decode === undefined || bytes.length === 0) {
-      takeRecords(state, readFetched(fetched, this.#cluster.options.codecs));
+      takeRecords(state, openFetched(fetched, this.#cluster.options.codecs, this.#prefilter));
       return null;
     }
-    return this.#decode(fetched).then((records) => takeRecords(state, records));
+    return this.#decode(fetched).then(({ records, nextOffset }) => takeRecords(state, { records: records.values(), nextOffset }));
   }
 
   /** Stops using the preferred read replica. Returns false if the consumer was already fetching from the leader. */
@@ -459,8 +473,7 @@ function newState({ topic, partition }: TopicPartition, start: StartPosition): P
     key,
     start,
     fetchOffset: 0,
-    buffered: [],
-    returnedCount: 0,
+    buffered: null,
     nextResponse: null,
     readableEnd: Infinity,
     isFetching: false,
@@ -472,7 +485,7 @@ function newState({ topic, partition }: TopicPartition, start: StartPosition): P
 }
 
 function hasBuffered(state: PartitionState): boolean {
-  return state.returnedCount < state.buffered.length;
+  return state.buffered !== null;
 }
 
 /** Whether the broker has more records, and would therefore respond to a fetch at once. */
@@ -480,9 +493,9 @@ function hasBacklog(state: PartitionState): boolean {
   return state.fetchOffset < state.readableEnd;
 }
 
-function takeRecords(state: PartitionState, { records, nextOffset }: FetchedRecords): void {
-  state.buffered = records;
-  state.returnedCount = 0;
+function takeRecords(state: PartitionState, { records, nextOffset }: LazyRecords): void {
+  const first = records.next();
+  state.buffered = first.done === true ? null : { next: first.value, rest: records };
   state.fetchOffset = nextOffset;
 }
 

@@ -8,15 +8,17 @@
 import { NumberSet } from '@jackdaw/base';
 import {
   CorruptRecordError,
-  decodeRecords,
   DecompressedTooLargeError,
   eachBatch,
+  expectEndOfRecords,
   isValidCrc,
+  openRecords,
   readBatchHeader,
   readEndTxnMarker,
+  readHeaders,
   type BatchHeader,
   type Codecs,
-  type DecodedRecord,
+  type RecordCursor,
 } from '@jackdaw/protocol';
 import type { ConsumedRecord, TopicPartition } from './records.ts';
 
@@ -42,15 +44,30 @@ export interface FetchedRecords {
   readonly nextOffset: number;
 }
 
+/** Like {@link FetchedRecords}, but each record is decoded when it is read, which can throw. */
+export interface LazyRecords {
+  readonly records: IterableIterator<ConsumedRecord>;
+  readonly nextOffset: number;
+}
+
+/** Takes a batch's uncompressed records, and returns a test for whether the cursor's current record is worth decoding. */
+export type RecordPrefilter = (records: Uint8Array) => { includes(cursor: RecordCursor): boolean };
+
 /** Throws CorruptRecordError or a codec's error. */
 export function readFetched(fetched: FetchedBytes, codecs: Codecs | undefined): FetchedRecords {
-  const records: ConsumedRecord[] = [];
+  const { records, nextOffset } = openFetched(fetched, codecs);
+  return { records: [...records], nextOffset };
+}
+
+/** Verifies the CRCs at once, and throws CorruptRecordError on a mismatch. */
+export function openFetched(fetched: FetchedBytes, codecs: Codecs | undefined, prefilter?: RecordPrefilter): LazyRecords {
+  const visible: BatchHeader[] = [];
   let nextOffset = fetched.fromOffset;
   for (const { header, isHidden } of eachFetchedBatch(fetched)) {
     nextOffset = Math.max(nextOffset, header.lastOffset + 1);
-    if (!isHidden) appendRecords(records, fetched, { header, codecs: codecs ?? noCodecs });
+    if (!isHidden) visible.push(header);
   }
-  return { records, nextOffset };
+  return { records: eachRecord(fetched, visible, codecs ?? noCodecs, prefilter), nextOffset };
 }
 
 export interface FetchedBatch {
@@ -73,12 +90,12 @@ export function* eachFetchedBatch(fetched: Omit<FetchedBytes, 'fromOffset'>): Ge
 }
 
 /**
- * Decodes a batch's records. A broker may have accepted a batch that exceeds this client's decompression limit, so the error for
- * that case explains how to get past the batch.
+ * Decompresses a batch's records. A broker may have accepted a batch that exceeds this client's limit, so the error for that
+ * case explains how to get past the batch.
  */
-function decodeBatch({ topic, partition, bytes }: FetchedBytes, header: BatchHeader, codecs: Codecs): DecodedRecord[] {
+function openBatch({ topic, partition, bytes }: FetchedBytes, header: BatchHeader, codecs: Codecs): RecordCursor {
   try {
-    return decodeRecords(bytes.subarray(header.position, header.position + header.sizeInBytes), codecs, { maxDecompressedBytes });
+    return openRecords(bytes.subarray(header.position, header.position + header.sizeInBytes), codecs, { maxDecompressedBytes });
   } catch (error) {
     if (!(error instanceof DecompressedTooLargeError)) throw error;
     const remedy = `read it with another Kafka client, or continue at offset ${header.baseOffset + header.lastOffsetDelta + 1}`;
@@ -87,21 +104,34 @@ function decodeBatch({ topic, partition, bytes }: FetchedBytes, header: BatchHea
   }
 }
 
-function appendRecords(records: ConsumedRecord[], fetched: FetchedBytes, batch: { header: BatchHeader; codecs: Codecs }): void {
-  const { header, codecs } = batch;
-  for (const record of decodeBatch(fetched, header, codecs)) {
-    if (record.offset < fetched.fromOffset) continue;
-    records.push({
-      topic: fetched.topic,
-      partition: fetched.partition,
-      offset: record.offset,
-      timestamp: record.timestamp,
-      timestampType: header.timestampType,
-      leaderEpoch: header.leaderEpoch,
-      key: record.key,
-      value: record.value,
-      headers: record.headers,
-    });
+function* eachRecord(
+  fetched: FetchedBytes,
+  batches: readonly BatchHeader[],
+  codecs: Codecs,
+  prefilter: RecordPrefilter | undefined,
+): Generator<ConsumedRecord, void> {
+  const { topic, partition, fromOffset } = fetched;
+  for (const header of batches) {
+    const { baseOffset, baseTimestamp, maxTimestamp, timestampType, leaderEpoch, recordsCount } = header;
+    const cursor = openBatch(fetched, header, codecs);
+    const candidates = prefilter?.(cursor.bytes);
+    for (let remaining = recordsCount; remaining > 0; remaining--) {
+      cursor.advance();
+      const offset = baseOffset + cursor.offsetDelta;
+      if (offset < fromOffset || (remaining > 1 && candidates?.includes(cursor) === false)) continue;
+      yield {
+        topic,
+        partition,
+        offset,
+        timestamp: timestampType === 'LogAppendTime' ? maxTimestamp : baseTimestamp + cursor.timestampDelta,
+        timestampType,
+        leaderEpoch,
+        key: cursor.key(),
+        value: cursor.value(),
+        headers: readHeaders(cursor),
+      };
+    }
+    expectEndOfRecords(cursor, recordsCount);
   }
 }
 
@@ -121,7 +151,7 @@ function abortedFilter(aborted: readonly AbortedTransaction[]): (header: BatchHe
   };
 }
 
-const noCodecs: Codecs = {
+export const noCodecs: Codecs = {
   compress: () => {
     throw new RangeError('the client has no compression codecs configured');
   },

@@ -9,14 +9,20 @@ import { ConnectionError } from './errors.ts';
 /** The maximum response size. It is far above the default fetch limit of 55 MiB. */
 export const maxFrameBytes = 512 * 1024 * 1024;
 
+/** The most that is allocated for a frame before its bytes arrive. */
+const maxFirstAllocationBytes = 64 * 1024 * 1024;
+const prefixBytes = 4;
+const noBytes = Buffer.alloc(0);
+
 export class FrameDecoder {
   readonly #address: string;
-  /** Buffered chunks. The first `#skip` bytes of the first chunk have been consumed. */
-  #chunks: Buffer[] = [];
-  #skip = 0;
-  #available = 0;
-  /** The bytes of a discarded frame that have yet to arrive. */
-  #discarding = 0;
+  /** The length prefix of the frame that is arriving, and how many of its bytes have arrived. */
+  #length = 0;
+  #prefixReceived = 0;
+  /** Starts with the `#received` bytes of the frame that have arrived, unless the frame is being discarded. */
+  #frame: Buffer = noBytes;
+  #received = 0;
+  #isDiscarding = false;
 
   constructor(address: string) {
     this.#address = address;
@@ -24,89 +30,60 @@ export class FrameDecoder {
 
   /** Whether part of a frame has arrived. */
   get hasPartialFrame(): boolean {
-    return this.#available > 0 || this.#discarding > 0;
+    return this.#prefixReceived > 0;
   }
 
   /** The length of the frame that is arriving, if its prefix is complete and it has not been discarded. */
   get partialFrameLength(): number | undefined {
-    return this.#peekLength();
+    return this.#prefixReceived === prefixBytes && !this.#isDiscarding ? this.#length : undefined;
   }
 
   /** Drops the frame that is arriving, and skips the rest of it without buffering. Requires `partialFrameLength`. */
   discardPartialFrame(): void {
-    this.#discarding = 4 + (this.#peekLength() as number) - this.#available;
-    this.#chunks = [];
-    this.#skip = 0;
-    this.#available = 0;
+    this.#isDiscarding = true;
+    this.#frame = noBytes;
   }
 
   /** Adds a chunk and returns the frames that are now complete, without their length prefixes. */
-  push(data: Buffer): Buffer[] {
-    const chunk = this.#discarding === 0 ? data : data.subarray(this.#discarding);
-    this.#discarding -= data.length - chunk.length;
-    if (chunk.length === 0) return [];
-    this.#chunks.push(chunk);
-    this.#available += chunk.length;
+  push(chunk: Buffer): Buffer[] {
     const frames: Buffer[] = [];
-    for (;;) {
-      const length = this.#peekLength();
-      if (length === undefined || this.#available < 4 + length) return frames;
-      this.#take(4);
-      frames.push(this.#take(length));
+    for (let at = 0; at < chunk.length;) {
+      for (; this.#prefixReceived < prefixBytes; this.#prefixReceived++) {
+        if (at === chunk.length) return frames;
+        this.#length = (this.#length << 8) | (chunk[at++] as number);
+      }
+      this.#expectValidLength();
+      const part = chunk.subarray(at, at + this.#length - this.#received);
+      if (!this.#isDiscarding) this.#append(part);
+      at += part.length;
+      this.#received += part.length;
+      if (this.#received < this.#length) break;
+      if (!this.#isDiscarding) frames.push(this.#frame);
+      this.#length = this.#prefixReceived = this.#received = 0;
+      this.#frame = noBytes;
+      this.#isDiscarding = false;
     }
+    return frames;
   }
 
-  #peekLength(): number | undefined {
-    if (this.#available < 4) return undefined;
-    const first = this.#chunks[0] as Buffer;
-    const length = first.length - this.#skip >= 4 ? first.readInt32BE(this.#skip) : this.#gatherPrefix().readInt32BE(0);
-    if (length < 0 || length > maxFrameBytes) {
-      throw new ConnectionError(
-        this.#address,
-        `${this.#address} sent a frame of ${length} bytes; it does not speak Kafka's protocol`,
-      );
-    }
-    return length;
+  #expectValidLength(): void {
+    if (this.#length >= 0 && this.#length <= maxFrameBytes) return;
+    const message = `${this.#address} sent a frame of ${this.#length} bytes; it does not speak Kafka's protocol`;
+    throw new ConnectionError(this.#address, message);
   }
 
-  /** Reads a length prefix that spans several chunks. */
-  #gatherPrefix(): Buffer {
-    const prefix = Buffer.alloc(4);
-    let filled = 0;
-    let from = this.#skip;
-    for (const chunk of this.#chunks) {
-      filled += chunk.copy(prefix, filled, from, Math.min(chunk.length, from + 4 - filled));
-      from = 0;
-      if (filled === 4) break;
+  /** Copies a chunk as soon as it arrives, while it is in the CPU's cache. The next minor collection can then free it. */
+  #append(part: Buffer): void {
+    if (this.#received === 0) {
+      this.#frame = part;
+      return;
     }
-    return prefix;
-  }
-
-  /** Removes `length` available bytes from the front. */
-  #take(length: number): Buffer {
-    this.#available -= length;
-    const first = this.#chunks[0];
-    if (first !== undefined && first.length - this.#skip >= length) {
-      const view = first.subarray(this.#skip, this.#skip + length);
-      this.#advance(length);
-      return view;
+    const end = this.#received + part.length;
+    if (end > this.#frame.length) {
+      const grown = Buffer.allocUnsafe(Math.min(this.#length, Math.max(maxFirstAllocationBytes, 2 * end)));
+      this.#frame.copy(grown, 0, 0, this.#received);
+      this.#frame = grown;
     }
-    const whole = Buffer.allocUnsafe(length);
-    let filled = 0;
-    while (filled < length) {
-      const chunk = this.#chunks[0] as Buffer;
-      const copied = chunk.copy(whole, filled, this.#skip, Math.min(chunk.length, this.#skip + length - filled));
-      filled += copied;
-      this.#advance(copied);
-    }
-    return whole;
-  }
-
-  #advance(bytes: number): void {
-    this.#skip += bytes;
-    while (this.#chunks.length > 0 && this.#skip >= (this.#chunks[0] as Buffer).length) {
-      this.#skip -= (this.#chunks[0] as Buffer).length;
-      this.#chunks.shift();
-    }
+    this.#frame.set(part, this.#received);
   }
 }

@@ -74,7 +74,7 @@ export {
 export type { Address, BrokerSocket, ClientPlatform, ConnectOptions } from './platform.ts';
 export type { CompressionName, ProducerOptions, TransactionalProducerOptions } from './producer-options.ts';
 export { bytesData, recordData } from './record-data.ts';
-export { recordSearch, type RecordSearch, type SearchedRecord } from './record-search.ts';
+export { recordSearch, SearchCandidates, type RecordSearch, type SearchedRecord } from './record-search.ts';
 export {
   partitionKey,
   type ConsumedRecord,
@@ -445,6 +445,7 @@ export {
 } from './queues/queue-status.ts';
 export { jobIdOf, occurrenceHeader } from './job-id.ts';
 export { TransactionalProducer } from './transactional-producer.ts';
+export { bulkReadOptions } from './consumer-options.ts';
 export { Consumer } from './consumer.ts';
 export { maxAssignmentElements, readAssignment } from './group-protocol.ts';
 export { GroupConsumer } from './group-consumer.ts';

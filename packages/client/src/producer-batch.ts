@@ -4,8 +4,9 @@
  * A batch gets its sequence number when it is first sent and keeps it across retries, which lets the broker detect duplicates
  * (KIP-98). Retries are therefore queued ahead of new batches, in sequence order.
  */
-import { assert } from '@jackdaw/base';
-import { codecIdOf, encodeBatch, incrementSequence, type Codecs } from '@jackdaw/protocol';
+import { assert, expectDefined } from '@jackdaw/base';
+import { BatchBuilder, codecIdOf, decodeRecords, incrementSequence, patchProducer, type Codecs } from '@jackdaw/protocol';
+import { noCodecs } from './fetched-batches.ts';
 import type { CompressionName } from './producer-options.ts';
 import { partitionKey, type DeliveryListener, type ProducerRecord } from './records.ts';
 
@@ -32,9 +33,9 @@ export interface ProducerIdentity {
 
 export const noIdentity: ProducerIdentity = { producerId: -1, producerEpoch: -1 };
 
+/** Encodes each record as it is added. Objects that wait for an acknowledgement would make garbage collections expensive. */
 export class ProducerBatch {
   readonly queue: PartitionQueue;
-  readonly records: PendingRecord[] = [];
   readonly createdAtMs: number;
   sizeBytes = 0;
   /** -1 until the batch is first sent, and always for a non-idempotent producer. */
@@ -47,36 +48,55 @@ export class ProducerBatch {
   topicId: string | undefined;
   /** True if the last response was OUT_OF_ORDER_SEQUENCE_NUMBER, which proves that the batch is not in the log. */
   isOutOfOrder = false;
+  readonly #builder: BatchBuilder;
+  readonly #listeners: DeliveryListener[] = [];
+  readonly #timestamps: number[] = [];
+  /** Set when the batch is first sent. */
   #encoded: Uint8Array | undefined;
+  #uncompressedBytes = 0;
+  /** Whether `#encoded` has the current producer id, epoch and sequence number. */
+  #isNumbered = false;
 
   constructor(queue: PartitionQueue, createdAtMs: number) {
     this.queue = queue;
     this.createdAtMs = createdAtMs;
+    this.#builder = new BatchBuilder(queue.lastBatchBytes);
   }
 
   add(record: PendingRecord): void {
-    this.records.push(record);
+    this.#builder.add(record, record.timestamp);
+    this.#listeners.push(record.listener);
+    this.#timestamps.push(record.timestamp);
     this.sizeBytes += record.sizeBytes;
   }
 
-  /** Encodes the batch and assigns its sequence number. The result is cached so that retries are identical. */
+  /** Finishes the batch and assigns its sequence number. The result is cached so that retries are identical. */
   bytes(
     identity: ProducerIdentity,
     encoding: { readonly compression: CompressionName; readonly codecs: Codecs | undefined },
   ): Uint8Array {
-    if (this.#encoded !== undefined) return this.#encoded;
-    if (identity.producerId >= 0) {
+    if (this.#encoded !== undefined && this.#isNumbered) return this.#encoded;
+    const { producerId, isTransactional = false } = identity;
+    if (producerId >= 0) {
       this.baseSequence = this.queue.nextSequence;
-      this.queue.nextSequence = incrementSequence(this.baseSequence, this.records.length);
+      this.queue.nextSequence = incrementSequence(this.baseSequence, this.#listeners.length);
     }
-    const batch = {
-      ...identity,
+    const producer = {
+      producerId,
       producerEpoch: identity.producerEpoch + this.queue.epochBumps,
       baseSequence: this.baseSequence,
-      records: this.records,
-      codec: codecIdOf(encoding.compression) ?? 0,
     };
-    this.#encoded = encodeBatch(batch, encoding.codecs);
+    if (this.#encoded === undefined) {
+      this.#uncompressedBytes = this.#builder.sizeBytes;
+      const codec = codecIdOf(encoding.compression) ?? 0;
+      this.#encoded = this.#builder.build({ ...producer, isTransactional, codec }, encoding.codecs);
+    } else {
+      assert(!isTransactional, 'a transaction is aborted instead of being renumbered');
+      // A socket may still refer to the bytes of the earlier attempt.
+      this.#encoded = this.#encoded.slice();
+      patchProducer(this.#encoded, producer);
+    }
+    this.#isNumbered = true;
     return this.#encoded;
   }
 
@@ -84,7 +104,15 @@ export class ProducerBatch {
   resetSequence(): void {
     this.baseSequence = -1;
     this.attempts = 0;
-    this.#encoded = undefined;
+    this.#isNumbered = false;
+  }
+
+  /** Decodes the records of a batch that has been sent. */
+  records(codecs: Codecs | undefined): PendingRecord[] {
+    const encoded = expectDefined(this.#encoded, 'the batch has been sent');
+    return decodeRecords(encoded, codecs ?? noCodecs, { maxDecompressedBytes: this.#uncompressedBytes }).map((record, i) =>
+      toPending(record, record.timestamp, this.#listeners[i] as DeliveryListener),
+    );
   }
 
   /** Returns a batch with some of this one's records, which takes its place in the queue. */
@@ -98,14 +126,15 @@ export class ProducerBatch {
 
   succeed(baseOffset: number, logAppendTimeMs: number): void {
     const { topic, partition } = this.queue;
-    this.records.forEach((record, i) => {
+    this.#listeners.forEach((listener, i) => {
       const offset = baseOffset < 0 ? -1 : baseOffset + i;
-      record.listener.resolve({ topic, partition, offset, timestamp: logAppendTimeMs >= 0 ? logAppendTimeMs : record.timestamp });
+      const timestamp = logAppendTimeMs >= 0 ? logAppendTimeMs : (this.#timestamps[i] as number);
+      listener.resolve({ topic, partition, offset, timestamp });
     });
   }
 
   fail(error: Error): void {
-    for (const record of this.records) record.listener.reject(error);
+    for (const listener of this.#listeners) listener.reject(error);
   }
 }
 
@@ -121,6 +150,8 @@ export class PartitionQueue {
   readonly ready: ProducerBatch[] = [];
   readonly inFlight = new Set<ProducerBatch>();
   nextSequence = 0;
+  /** The size of the last batch that was closed, as a guess at the next one's. */
+  lastBatchBytes = 0;
   /** How far this partition's epoch is ahead of the one that InitProducerId returned. */
   epochBumps = 0;
   /** True once a rejected batch has left a gap in the sequence, until `bumpEpoch`. */
@@ -197,6 +228,7 @@ export class PartitionQueue {
   closeOpen(): void {
     if (this.open === undefined) return;
     this.ready.push(this.open);
+    this.lastBatchBytes = this.open.sizeBytes;
     this.open = undefined;
   }
 
@@ -215,7 +247,7 @@ export class PartitionQueue {
 const noHeaders: PendingRecord['headers'] = [];
 
 /** Converts a record's strings to bytes, and estimates its size. */
-export function toPending(record: ProducerRecord, nowMs: number, listener: DeliveryListener): PendingRecord {
+export function toPending(record: Omit<ProducerRecord, 'topic'>, nowMs: number, listener: DeliveryListener): PendingRecord {
   const key = toBytes(record.key);
   const value = toBytes(record.value);
   const given = record.headers ?? noHeaders;

@@ -411,11 +411,12 @@ export class ProducerSender {
 
   /** Fails the records that the broker has named, and requeues the others. If it has named none, the batch is split in half. */
   #isolateRejection(batch: ProducerBatch, error: KafkaError, recordErrors: PartitionResponse['recordErrors']): void {
-    const { queue, records } = batch;
+    const { queue } = batch;
     queue.inFlight.delete(batch);
     // An earlier batch may be in the log, and needs the current epoch for its retry. It can also change this batch's verdict.
     if (queue.hasEarlier(batch)) return queue.requeue(batch);
     queue.needsEpochBump = true;
+    const records = batch.records(this.#setup.cluster.options.codecs);
     const messages = new Map(recordErrors.map(({ batchIndex, batchIndexErrorMessage }) => [batchIndex, batchIndexErrorMessage]));
     const rest = records.filter((record, index) => {
       if (records.length > 1 && !messages.has(index)) return true;

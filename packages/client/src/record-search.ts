@@ -4,6 +4,7 @@
  * Most of the millions of records in a search do not match. A search can therefore also scan raw batch bytes for candidate
  * positions, which is about a hundred times as fast as decoding each record.
  */
+import type { RecordCursor } from '@jackdaw/protocol';
 import type { RecordHeader } from './records.ts';
 
 export interface SearchedRecord {
@@ -52,6 +53,42 @@ export function recordSearch(text: string): RecordSearch | null {
       return mayHaveEscaped(bytes, needle) ? null : candidatesIgnoringCase(bytes, needle);
     },
   };
+}
+
+/** The records of one batch that a search of its raw bytes cannot rule out. */
+export class SearchCandidates {
+  readonly #records: Buffer;
+  readonly #find: CandidateFinder | null;
+  readonly #mayHaveSchemas: boolean;
+  #hasSchemaHeaders: boolean | undefined;
+  /** The next candidate position, or -1. */
+  #next: number;
+
+  /** With `mayHaveSchemas`, a record that names a schema is a candidate, because its JSON can match although its bytes do not. */
+  constructor(search: RecordSearch | null, records: Uint8Array, mayHaveSchemas: boolean) {
+    this.#records = Buffer.from(records.buffer, records.byteOffset, records.byteLength);
+    this.#find = search?.candidatesIn(this.#records) ?? null;
+    this.#mayHaveSchemas = mayHaveSchemas;
+    this.#next = this.#find?.(0) ?? 0;
+  }
+
+  /** True if it is known that no record is a candidate. */
+  get isEmpty(): boolean {
+    return this.#next < 0 && !this.#mayHaveSchemas;
+  }
+
+  /** Whether the cursor's current record is a candidate. Records must be passed in their order. */
+  includes(cursor: RecordCursor): boolean {
+    if (this.#find === null) return true;
+    if (this.#next >= 0 && this.#next < cursor.recordStart) this.#next = this.#find(cursor.recordStart);
+    return (this.#next >= 0 && this.#next < cursor.recordEnd) || (this.#mayHaveSchemas && this.#mayNameSchema(cursor));
+  }
+
+  /** Zero is the magic byte of the schema wire format. */
+  #mayNameSchema({ bytes, keyPosition, keyLength, valuePosition, valueLength, headersCount }: RecordCursor): boolean {
+    if ((keyLength > 0 && bytes[keyPosition] === 0) || (valueLength > 0 && bytes[valuePosition] === 0)) return true;
+    return headersCount > 0 && (this.#hasSchemaHeaders ??= this.#records.includes('_schema_id'));
+  }
 }
 
 /** Many JSON libraries write `ü` as `\u00fc`, and some escape `<` or `/`. Users search for the text that a JSON viewer shows. */

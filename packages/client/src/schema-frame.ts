@@ -55,8 +55,13 @@ const firstMessageIndexes = Uint8Array.of(0);
 
 /** Returns null if the key or value does not name a schema. */
 export function schemaFrameOf(record: FramedRecord, part: RecordPart): SchemaFrame | null {
-  const data = record[part];
+  const data = part === 'key' ? record.key : record.value;
   if (data === null || (record.headers.length === 0 && !hasId(data))) return null;
+  return findFrame(record, part, data);
+}
+
+/** This is a separate function, because its closures would cost an allocation for every record without a schema. */
+function findFrame(record: FramedRecord, part: RecordPart, data: Uint8Array): SchemaFrame | null {
   const header = record.headers.findLast(({ key }) => key === schemaHeaderNames[part])?.value ?? null;
   const frameOf = (schema: number | string, headerIndexes: Uint8Array | null): SchemaFrame => {
     return { schema, topic: record.topic, part, origins: originsIn(record.headers), data, headerIndexes };

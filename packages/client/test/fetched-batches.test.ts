@@ -4,7 +4,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DecompressedTooLargeError, encodeBatch, encodeEndTxnMarker } from '@jackdaw/protocol';
-import { readFetched } from '../src/fetched-batches.ts';
+import { openFetched, readFetched } from '../src/fetched-batches.ts';
+import { recordSearch, SearchCandidates } from '../src/record-search.ts';
 
 const values = (...texts: string[]): { key: null; value: Uint8Array; timestamp: number }[] =>
   texts.map((text) => ({ key: null, value: Buffer.from(text), timestamp: 5 }));
@@ -55,4 +56,18 @@ test('the error for a batch that is too large to decompress names the offset aft
     code: 'BATCH_TOO_LARGE',
     message: /^t-0, batch at offset 7: .* continue at offset 9$/,
   });
+});
+
+test("a search decodes only its candidates, records that may have a schema, and each batch's last record", () => {
+  const bytes = Buffer.concat([
+    encodeBatch({ records: values('hay', 'a NEEDLE', 'hay', '\0avro', 'hay', 'hay') }),
+    encodeBatch({ records: values('hay', 'hay'), baseOffset: 6 }),
+    encodeBatch({ records: values('hay', String.raw`n\u0065edle`, 'hay'), baseOffset: 8 }),
+  ]);
+  const fetched = { topic: 't', partition: 0, bytes, fromOffset: 0, aborted: null };
+  const { records } = openFetched(fetched, undefined, (batch) => new SearchCandidates(recordSearch('needle'), batch, true));
+  assert.deepEqual(
+    Array.from(records, ({ offset }) => offset),
+    [1, 3, 5, 7, 8, 9, 10],
+  );
 });

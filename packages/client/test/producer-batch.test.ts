@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readBatchHeader } from '@jackdaw/protocol';
+import { isValidCrc, readBatchHeader } from '@jackdaw/protocol';
 import { PartitionQueue, ProducerBatch, toPending } from '../src/producer-batch.ts';
 
 const identity = { producerId: 7, producerEpoch: 1 };
@@ -12,7 +12,7 @@ const encoding = { compression: 'none', codecs: undefined } as const;
 function batchOf(queue: PartitionQueue, records: number): ProducerBatch {
   const batch = new ProducerBatch(queue, 0);
   for (let i = 0; i < records; i++) {
-    batch.add(toPending({ topic: queue.topic, value: `v${i}` }, 1000 + i, { resolve: () => undefined, reject: () => undefined }));
+    batch.add(toPending({ value: `v${i}` }, 1000 + i, { resolve: () => undefined, reject: () => undefined }));
   }
   return batch;
 }
@@ -27,6 +27,26 @@ test('sequence numbers advance by the record count, and a retried batch has the 
   assert.equal(first.bytes(identity, encoding), bytes);
   const header = readBatchHeader(bytes, 0);
   assert.deepEqual([header.producerId, header.producerEpoch, header.baseSequence, header.recordsCount], [7, 1, 0, 3]);
+});
+
+test('a renumbered batch keeps its records, and leaves the bytes of its earlier attempt alone', () => {
+  const queue = new PartitionQueue('t', 0);
+  const batch = batchOf(queue, 3);
+  const first = batch.bytes(identity, encoding);
+  batch.resetSequence();
+  const second = batch.bytes({ producerId: 8, producerEpoch: 0 }, encoding);
+  const numbers = [first, second].map((bytes) => readBatchHeader(bytes, 0)).map((one) => [one.producerId, one.baseSequence]);
+  assert.deepEqual(numbers, [
+    [7, 0],
+    [8, 3],
+  ]);
+  assert.ok(isValidCrc(second, 0));
+  const records = batch.records(undefined);
+  assert.deepEqual(
+    records.map(({ value, timestamp }) => `${Buffer.from(value ?? []).toString()}@${timestamp}`),
+    ['v0@1000', 'v1@1001', 'v2@1002'],
+  );
+  assert.equal(batch.part(records).sizeBytes, batch.sizeBytes);
 });
 
 test('retried batches are queued in sequence order, ahead of unsent batches', () => {

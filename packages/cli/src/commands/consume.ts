@@ -98,7 +98,7 @@ export const command = defineCommand({
       if (share !== null) {
         return openShare(cluster, { ...share, topics, maxMessages, warn });
       }
-      return args.group === undefined ? openPartitions(setup) : openGroup(setup, args.group);
+      return args.group === undefined ? openPartitions(setup, filter.prefilter) : openGroup(setup, args.group);
     };
     const stopsAtEnd = endsAtMs <= Date.now();
     const findReplaced = stopsAtEnd ? await watchTopics(cluster, topics) : null;

@@ -3,6 +3,7 @@
  * print those. Filters other than the key apply only the second time, so they cannot make an older value look current.
  */
 import {
+  bulkReadOptions,
   Consumer,
   findLatestRecords,
   maxLatestKeys,
@@ -37,7 +38,7 @@ export async function openLatest(options: SourceOptions, { decoder, filter, sign
   const ranges = latest.ranges.map((range) =>
     printed.has(partitionKey(range.topic, range.partition)) ? range : { ...range, from: 0, to: 0, count: 0 },
   );
-  const consumer = new Consumer(cluster, { isolationLevel: 'read_committed', readsAhead: true });
+  const consumer = new Consumer(cluster, { isolationLevel: 'read_committed', ...bulkReadOptions(ranges.length) });
   consumer.assign(ranges.map(({ topic, partition, from }) => ({ topic, partition, start: from })));
   const { splitKeyCount, keylessCount } = latest;
   const warnings = [

@@ -7,7 +7,9 @@ import {
   filterWarnings,
   recordSearch,
   RecordSelector,
+  SearchCandidates,
   type ConsumedRecord,
+  type ConsumerOptions,
   type RecordSearch,
   type RecordSelection,
 } from '@jackdaw/client';
@@ -67,6 +69,13 @@ export class RecordFilter {
   /** Whether records were left out although they might match. */
   get isIncomplete(): boolean {
     return this.#undecodedKeyCount > 0 || this.#filters.expression?.isIncomplete === true;
+  }
+
+  /** Lets the consumer skip records that cannot match `--contains`. With `--key`, each record may add to a warning's count. */
+  get prefilter(): ConsumerOptions['prefilter'] {
+    const { search, selector, expectsSchemas } = this.#filters;
+    if (search === null || selector?.hasKey === true) return undefined;
+    return (records) => new SearchCandidates(search, records, expectsSchemas);
   }
 
   /** Wraps a source, so that each batch is prepared for `matches`. */

@@ -3,6 +3,7 @@
  */
 import { pushAll } from '@jackdaw/base';
 import {
+  bulkReadOptions,
   Consumer,
   GroupConsumer,
   partitionKey,
@@ -70,10 +71,15 @@ export function resetWithWarning(
   };
 }
 
-export async function openPartitions(options: SourceOptions): Promise<RecordSource> {
+export async function openPartitions(options: SourceOptions, prefilter?: ConsumerOptions['prefilter']): Promise<RecordSource> {
   const { cluster, range, isolationLevel, warn } = options;
   const all = await selectedPartitions(options);
-  const consumer = new Consumer(cluster, { isolationLevel, readsAhead: true, ...resetWithWarning('earliest', warn) });
+  const consumer = new Consumer(cluster, {
+    isolationLevel,
+    prefilter,
+    ...bulkReadOptions(all.length),
+    ...resetWithWarning('earliest', warn),
+  });
   const { assignments, warnings } = await startsOf({ cluster, isolationLevel }, all, range);
   consumer.assign(assignments);
   return assignedSource(consumer, warnings);

@@ -98,15 +98,11 @@ export class SchemaDecoder implements KeyDecoder {
     this.#polls++;
     // Most records have the same schema as the one before them, and need no lookup.
     const last: Partial<Record<RecordPart, { readonly frame: SchemaFrame; readonly lookup: Lookup }>> = {};
-    for (const record of records) {
-      for (const part of parts) {
-        const frame = schemaFrameOf(record, part);
-        if (frame === null) continue;
-        let known = last[part];
-        if (known === undefined || !isSameSchemaName(known.frame, frame))
-          known = last[part] = { frame, lookup: await this.#cachedLookup(frame) };
-        this.#decode(frame, known.lookup);
-      }
+    for (const frame of framesOf(records, parts)) {
+      let known = last[frame.part];
+      if (known === undefined || !isSameSchemaName(known.frame, frame))
+        known = last[frame.part] = { frame, lookup: await this.#cachedLookup(frame) };
+      this.#decode(frame, known.lookup);
     }
   }
 
@@ -252,12 +248,25 @@ export class SchemaDecoder implements KeyDecoder {
   }
 }
 
+/** V8 optimizes these loops much better outside an async function. */
+function framesOf(records: readonly Decodable[], parts: readonly RecordPart[]): SchemaFrame[] {
+  const frames: SchemaFrame[] = [];
+  for (const record of records) {
+    for (const part of parts) {
+      const frame = schemaFrameOf(record, part);
+      if (frame !== null) frames.push(frame);
+    }
+  }
+  return frames;
+}
+
 function jsonOf(data: Data | null): Uint8Array | null {
   return data?.[decodedJson] ?? null;
 }
 
 function isSameSchemaName(a: SchemaFrame, b: SchemaFrame): boolean {
-  return a.schema === b.schema && a.topic === b.topic && a.origins.join() === b.origins.join();
+  const hasSameOrigins = a.origins.length === b.origins.length && a.origins.every((origin, i) => origin === b.origins[i]);
+  return a.schema === b.schema && a.topic === b.topic && hasSameOrigins;
 }
 
 function problemOf({ schema, topic, part }: SchemaFrame, lookup: Exclude<Lookup, { kind: 'found' }>): string {

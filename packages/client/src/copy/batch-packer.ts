@@ -82,7 +82,7 @@ export class BatchPacker {
 
   #flush(): void {
     const { count } = this.#builder;
-    if (count > 0) this.#push(this.#builder.build(this.#codec, this.#codecs), count, this.#firstOffset);
+    if (count > 0) this.#push(this.#builder.build({ codec: this.#codec }, this.#codecs), count, this.#firstOffset);
   }
 
   #push(bytes: Uint8Array, count: number, firstOffset: number): void {

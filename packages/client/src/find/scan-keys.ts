@@ -3,6 +3,7 @@
  */
 import { listOffsets } from '../admin/offsets.ts';
 import type { Cluster } from '../cluster.ts';
+import { bulkReadOptions } from '../consumer-options.ts';
 import { Consumer } from '../consumer.ts';
 import { TimeoutError } from '../errors.ts';
 import type { ConsumedRecord, TopicPartition } from '../records.ts';
@@ -48,7 +49,7 @@ export async function scanKeys(
       partitions.map(({ topic, partition }) => ({ topic, partition, at })),
       { isolationLevel },
     );
-  const consumer = new Consumer(cluster, { isolationLevel, autoOffsetReset: 'earliest', maxPollRecords: Infinity });
+  const consumer = new Consumer(cluster, { isolationLevel, autoOffsetReset: 'earliest', ...bulkReadOptions(partitions.length) });
   const positionOf = ({ topic, partition }: TopicPartition): number => consumer.position(topic, partition) ?? -1;
   try {
     consumer.assign((await offsetsAt('earliest')).map(({ topic, partition, offset }) => ({ topic, partition, start: offset })));

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { limitTable } from '@jackdaw/base';
 import {
   BatchReader,
+  SearchCandidates,
   withStatus,
   type ConsumedRecord,
   type FetchedBatch,
@@ -208,31 +209,19 @@ function eachCandidate(
   { search, part: { from, to }, schemas }: Scan & { readonly part: ScanPart },
   visit: VisitRecord,
 ): number {
-  const findCandidate = search?.candidatesIn(records) ?? null;
-  let next = findCandidate?.(0) ?? 0;
-  // Fast path: if the raw bytes contain no possible match, as in most batches, the records need not be decoded. This does not
-  // apply with schemas, because decoded JSON can match even if the raw bytes do not.
-  if (schemas === null && next < 0 && header.baseOffset >= from && header.lastOffset < to) return header.recordsCount;
+  const candidates = new SearchCandidates(search, records, schemas !== null);
+  // Fast path: if the raw bytes contain no possible match, as in most batches, the records need not be decoded.
+  if (candidates.isEmpty && header.baseOffset >= from && header.lastOffset < to) return header.recordsCount;
   const reader = new BatchReader(header, records);
-  const { cursor } = reader;
-  const hasSchemaHeaders = schemas !== null && records.includes('_schema_id');
   let scanned = 0;
   while (reader.next()) {
     const { offset } = reader;
     if (offset < from) continue;
     if (offset >= to) break;
     const ordinal = scanned++;
-    if (findCandidate !== null && next >= 0 && next < cursor.recordStart) next = findCandidate(cursor.recordStart);
-    const isPossible = findCandidate === null || (next >= 0 && next < cursor.recordEnd);
-    const mayHaveSchema = schemas !== null && (hasSchemaHeaders || startsWithZero(cursor));
-    if ((isPossible || mayHaveSchema) && !visit(reader, ordinal)) break;
+    if (candidates.includes(reader.cursor) && !visit(reader, ordinal)) break;
   }
   return scanned;
-}
-
-/** Whether the key or the value starts with the magic byte of the schema wire format. */
-function startsWithZero({ bytes, keyPosition, keyLength, valuePosition, valueLength }: RecordCursor): boolean {
-  return (keyLength > 0 && bytes[keyPosition] === 0) || (valueLength > 0 && bytes[valuePosition] === 0);
 }
 
 function searched({ key, value, headers }: SearchedRecord): SearchedRecord {

@@ -1,24 +1,40 @@
 /**
- * Builds a batch from the records of other batches, without decoding them. Only each record's offset and timestamp are encoded
- * again, so its key, value and headers keep their exact bytes.
+ * Builds batches one record at a time, so that a caller need not keep its records as objects. The records are written straight
+ * into the batch's buffer.
  */
 import { writeInt16, writeInt32, writeInt64 } from './big-endian.ts';
-import { codecNone, type CodecId, type Codecs } from './codecs.ts';
+import type { Codecs } from './codecs.ts';
 import type { RecordCursor } from './cursor.ts';
-import { encodeBatch } from './encode.ts';
+import {
+  encodeHeaderKeys,
+  finishBatch,
+  sizeOfContents,
+  sizeOfPrefix,
+  writeContents,
+  type BatchToWrite,
+  type RecordToWrite,
+} from './encode.ts';
 import { batchCodec, patchCrc } from './header.ts';
 import * as layout from './layout.ts';
-import { replaceRecords } from './recompress.ts';
-import { readVarint, readVarlong, sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from './varint.ts';
+import { readVarint, readVarlong, sizeOfVarint, writeVarint, writeVarlong } from './varint.ts';
 
-const maxLengthFieldBytes = 5;
+type BuildOptions = Pick<BatchToWrite, 'codec' | 'producerId' | 'producerEpoch' | 'baseSequence' | 'isTransactional'>;
+
+const noBytes = new Uint8Array(0);
 
 export class BatchBuilder {
-  #bytes = new Uint8Array(0);
-  #sizeBytes = 0;
+  /** Room for the batch's header, followed by the records. */
+  #bytes = noBytes;
+  #end: number = layout.batchHeaderBytes;
+  #expectedBytes: number;
   #count = 0;
   #baseTimestamp = layout.noTimestamp;
   #maxTimestamp = layout.noTimestamp;
+
+  /** `expectedBytes` is a guess at the size of the records, which saves growing the buffer in many steps. */
+  constructor(expectedBytes = 0) {
+    this.#expectedBytes = expectedBytes;
+  }
 
   get count(): number {
     return this.#count;
@@ -26,13 +42,18 @@ export class BatchBuilder {
 
   /** The uncompressed size of the records. */
   get sizeBytes(): number {
-    return this.#sizeBytes;
+    return this.#end - layout.batchHeaderBytes;
   }
 
-  /** Appends the cursor's current record. */
+  /** Appends a copy of the record. */
+  add(record: RecordToWrite, timestamp: number): void {
+    const headerKeys = encodeHeaderKeys(record);
+    const position = this.#startRecord(0, timestamp, sizeOfContents(record, headerKeys));
+    writeContents(this.#bytes, position, record, headerKeys);
+  }
+
+  /** Appends the cursor's current record without decoding it, so its key, value and headers keep their exact bytes. */
   append(record: RecordCursor, timestamp: number): void {
-    if (this.#count === 0) this.#baseTimestamp = this.#maxTimestamp = timestamp;
-    this.#maxTimestamp = Math.max(this.#maxTimestamp, timestamp);
     // Skip the length, the attributes and the two deltas.
     const reader = { bytes: record.bytes, position: record.recordStart, end: record.recordEnd };
     readVarint(reader);
@@ -40,38 +61,48 @@ export class BatchBuilder {
     readVarlong(reader);
     readVarint(reader);
     const contents = record.bytes.subarray(reader.position, record.recordEnd);
-    const timestampDelta = timestamp - this.#baseTimestamp;
-    const length = 1 + sizeOfVarlong(timestampDelta) + sizeOfVarint(this.#count) + contents.length;
-    const bytes = this.#reserve(maxLengthFieldBytes + length);
-    let position = writeVarint(bytes, this.#sizeBytes, length);
-    bytes[position++] = record.attributes;
-    position = writeVarlong(bytes, position, timestampDelta);
-    position = writeVarint(bytes, position, this.#count++);
-    bytes.set(contents, position);
-    this.#sizeBytes = position + contents.length;
+    const position = this.#startRecord(record.attributes, timestamp, contents.length);
+    this.#bytes.set(contents, position);
   }
 
   /** Returns the batch, and empties the builder. */
-  build(codec: CodecId, codecs: Codecs): Uint8Array {
-    const header = encodeBatch({
-      records: [],
-      lastOffset: this.#count - 1,
+  build(options: BuildOptions, codecs: Codecs | undefined): Uint8Array {
+    const bytes = this.#bytes.subarray(0, this.#end);
+    const count = this.#count;
+    this.#expectedBytes = this.sizeBytes;
+    [this.#bytes, this.#end, this.#count] = [noBytes, layout.batchHeaderBytes, 0];
+    const summary = {
+      count,
+      baseOffset: 0,
+      lastOffset: count - 1,
       baseTimestamp: this.#baseTimestamp,
       maxTimestamp: this.#maxTimestamp,
-    });
-    writeInt32(header, layout.recordsCountPosition, this.#count);
-    const records = this.#bytes.subarray(0, this.#sizeBytes);
-    this.#count = this.#sizeBytes = 0;
-    return replaceRecords(header, { records: codec === codecNone ? records : codecs.compress(codec, records), codec });
+    };
+    return finishBatch(bytes, options, summary, codecs);
   }
 
-  #reserve(extraBytes: number): Uint8Array {
-    if (this.#sizeBytes + extraBytes > this.#bytes.length) {
-      const grown = new Uint8Array(Math.max(this.#sizeBytes + extraBytes, 2 * this.#bytes.length));
-      grown.set(this.#bytes.subarray(0, this.#sizeBytes));
-      this.#bytes = grown;
-    }
-    return this.#bytes;
+  /** Writes a record's length, attributes and deltas, and returns the position of its contents. */
+  #startRecord(attributes: number, timestamp: number, contentsBytes: number): number {
+    if (this.#count === 0) [this.#baseTimestamp, this.#maxTimestamp] = [timestamp, layout.noTimestamp];
+    if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp;
+    const timestampDelta = timestamp - this.#baseTimestamp;
+    const length = sizeOfPrefix(timestampDelta, this.#count) + contentsBytes;
+    const end = this.#end + sizeOfVarint(length) + length;
+    if (end > this.#bytes.length) this.#grow(end);
+    const bytes = this.#bytes;
+    let position = writeVarint(bytes, this.#end, length);
+    bytes[position++] = attributes;
+    position = writeVarlong(bytes, position, timestampDelta);
+    this.#end = end;
+    return writeVarint(bytes, position, this.#count++);
+  }
+
+  /** The first record gets only the room that it needs, because it is often the only one. */
+  #grow(minBytes: number): void {
+    const guessBytes = Math.max(Math.ceil(1.125 * this.#expectedBytes), 2 * this.#bytes.length);
+    const grown = new Uint8Array(this.#count === 0 ? minBytes : Math.max(minBytes, guessBytes));
+    grown.set(this.#bytes);
+    this.#bytes = grown;
   }
 }
 

@@ -43,14 +43,11 @@ export interface DecodeLimits {
  * `DecompressedTooLargeError`. Does not check the CRC.
  */
 export function decodeRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeLimits): DecodedRecord[] {
-  const bytes = uncompressedRecords(batch, codecs, limits);
+  const cursor = openRecords(batch, codecs, limits);
   const count = batchRecordsCount(batch, 0);
-  // A record takes at least 7 bytes, so reject an impossible count before allocating anything.
-  if (count < 0 || count > bytes.length) invalidRecord(`a batch declares ${count} records, but has only ${bytes.length} bytes`);
   const baseOffset = batchBaseOffset(batch, 0);
   const baseTimestamp = batchBaseTimestamp(batch, 0);
   const appendTime = batchTimestampType(batch, 0) === 'LogAppendTime' ? batchMaxTimestamp(batch, 0) : undefined;
-  const cursor = new RecordCursor(bytes);
   const records: DecodedRecord[] = [];
   for (let index = 0; index < count; index++) {
     cursor.advance();
@@ -62,8 +59,22 @@ export function decodeRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeL
       headers: readHeaders(cursor),
     });
   }
-  if (!cursor.isAtEnd()) invalidRecord(`a batch has trailing bytes after its ${count} records`);
+  expectEndOfRecords(cursor, count);
   return records;
+}
+
+/** Returns a cursor before the first record of the first batch in the buffer. */
+export function openRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeLimits): RecordCursor {
+  const bytes = uncompressedRecords(batch, codecs, limits);
+  const count = batchRecordsCount(batch, 0);
+  // A record takes at least 7 bytes, so reject an impossible count before allocating anything.
+  if (count < 0 || count > bytes.length) invalidRecord(`a batch declares ${count} records, but has only ${bytes.length} bytes`);
+  return new RecordCursor(bytes);
+}
+
+/** Throws `CorruptRecordError` if bytes remain after the `count` records that the batch declares. */
+export function expectEndOfRecords(cursor: RecordCursor, count: number): void {
+  if (!cursor.isAtEnd()) invalidRecord(`a batch has trailing bytes after its ${count} records`);
 }
 
 /**

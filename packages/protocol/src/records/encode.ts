@@ -56,41 +56,40 @@ export interface BatchToWrite {
   timestampType?: TimestampType;
 }
 
-/** The sizes and header values that are computed before the records are written. */
-interface Plan {
-  /** Each record's size, excluding its length field. */
-  bodySizes: number[];
-  /** The UTF-8 encoding of all header keys, in record and header order. */
-  headerKeys: Uint8Array[];
-  /** The total encoded size of the records. */
-  sizeInBytes: number;
+/** The fields of a batch's header that its records determine. */
+export interface RecordSummary {
+  count: number;
   baseOffset: number;
   baseTimestamp: number;
   maxTimestamp: number;
   lastOffset: number;
 }
 
+/** The sizes and header values that are computed before the records are written. */
+interface Plan extends RecordSummary {
+  /** Each record's size, excluding its length field. */
+  bodySizes: number[];
+  /** Each record's header keys, in UTF-8. */
+  headerKeys: (readonly Uint8Array[])[];
+  /** The total encoded size of the records. */
+  sizeInBytes: number;
+}
+
+const noHeaderKeys: readonly Uint8Array[] = [];
+
 /** Encodes one batch. `codecs` is required if the batch is compressed. */
 export function encodeBatch(batch: BatchToWrite, codecs?: Codecs): Uint8Array {
   const plan = planBatch(batch);
-  const codec = batch.codec ?? codecNone;
-  if (codec === codecNone) {
-    const bytes = new Uint8Array(layout.batchHeaderBytes + plan.sizeInBytes);
-    writeRecords(bytes, layout.batchHeaderBytes, { batch, plan });
-    return finishBatch(bytes, batch, plan);
-  }
-  const records = new Uint8Array(plan.sizeInBytes);
-  writeRecords(records, 0, { batch, plan });
-  const packed = expectDefined(codecs, 'a compressed batch needs codecs').compress(codec, records, batch.compressionLevel);
-  const bytes = new Uint8Array(layout.batchHeaderBytes + packed.length);
-  bytes.set(packed, layout.batchHeaderBytes);
-  return finishBatch(bytes, batch, plan);
+  const bytes = new Uint8Array(layout.batchHeaderBytes + plan.sizeInBytes);
+  writeRecords(bytes, batch.records, plan);
+  return finishBatch(bytes, batch, plan, codecs);
 }
 
 function planBatch(batch: BatchToWrite): Plan {
   const baseOffset = batch.baseOffset ?? 0;
   const baseTimestamp = batch.deleteHorizonMs ?? batch.baseTimestamp ?? batch.records[0]?.timestamp ?? layout.noTimestamp;
   const plan: Plan = {
+    count: batch.records.length,
     bodySizes: [],
     headerKeys: [],
     sizeInBytes: 0,
@@ -111,44 +110,81 @@ function planRecord(record: RecordToWrite, plan: Plan): void {
   assert(offset > plan.lastOffset, `record offsets must ascend: ${offset} after ${plan.lastOffset}`);
   plan.lastOffset = offset;
   plan.maxTimestamp = Math.max(plan.maxTimestamp, timestamp);
-  const headers = record.headers ?? [];
-  let size = 1 + sizeOfVarlong(timestamp - plan.baseTimestamp) + sizeOfVarint(offset - plan.baseOffset);
-  size += sizeOfNullable(record.key) + sizeOfNullable(record.value) + sizeOfVarint(headers.length);
-  for (const header of headers) {
-    const key = utf8Encode(header.key);
-    plan.headerKeys.push(key);
-    size += sizeOfNullable(key) + sizeOfNullable(header.value);
-  }
+  const headerKeys = encodeHeaderKeys(record);
+  const size = sizeOfPrefix(timestamp - plan.baseTimestamp, offset - plan.baseOffset) + sizeOfContents(record, headerKeys);
+  plan.headerKeys.push(headerKeys);
   plan.bodySizes.push(size);
   plan.sizeInBytes += sizeOfVarint(size) + size;
 }
 
-function writeRecords(bytes: Uint8Array, start: number, { batch, plan }: { batch: BatchToWrite; plan: Plan }): void {
-  let position = start;
+function writeRecords(bytes: Uint8Array, records: readonly RecordToWrite[], plan: Plan): void {
+  let position: number = layout.batchHeaderBytes;
   let offset = plan.baseOffset;
-  let headerKeyIndex = 0;
-  for (const [index, record] of batch.records.entries()) {
+  for (const [index, record] of records.entries()) {
     offset = record.offset ?? offset;
     position = writeVarint(bytes, position, plan.bodySizes[index] as number);
     bytes[position++] = 0;
     position = writeVarlong(bytes, position, (record.timestamp ?? layout.noTimestamp) - plan.baseTimestamp);
     position = writeVarint(bytes, position, offset - plan.baseOffset);
-    position = writeNullable(bytes, position, record.key);
-    position = writeNullable(bytes, position, record.value);
-    const headers = record.headers ?? [];
-    position = writeVarint(bytes, position, headers.length);
-    for (const header of headers) {
-      position = writeNullable(bytes, position, plan.headerKeys[headerKeyIndex++] as Uint8Array);
-      position = writeNullable(bytes, position, header.value);
-    }
+    position = writeContents(bytes, position, record, plan.headerKeys[index] as readonly Uint8Array[]);
     offset++;
   }
-  assert(position === start + plan.sizeInBytes, 'records take the size that was planned');
+  assert(position === bytes.length, 'records take the size that was planned');
 }
 
-/** Writes the header and CRC of a batch whose records have already been written. */
-function finishBatch(bytes: Uint8Array, batch: BatchToWrite, plan: Plan): Uint8Array {
-  const { baseOffset, lastOffset } = plan;
+export function encodeHeaderKeys({ headers }: RecordToWrite): readonly Uint8Array[] {
+  return headers === undefined || headers.length === 0 ? noHeaderKeys : headers.map(({ key }) => utf8Encode(key));
+}
+
+/** Returns the size of a record's attributes and deltas, which follow its length field. */
+export function sizeOfPrefix(timestampDelta: number, offsetDelta: number): number {
+  return 1 + sizeOfVarlong(timestampDelta) + sizeOfVarint(offsetDelta);
+}
+
+/** Returns the size of a record's key, value and headers. */
+export function sizeOfContents({ key, value, headers }: RecordToWrite, headerKeys: readonly Uint8Array[]): number {
+  let size = sizeOfNullable(key) + sizeOfNullable(value) + sizeOfVarint(headerKeys.length);
+  for (let i = 0; i < headerKeys.length; i++)
+    size += sizeOfNullable(headerKeys[i] as Uint8Array) + sizeOfNullable(headers?.[i]?.value ?? null);
+  return size;
+}
+
+/** Writes a record's key, value and headers, and returns the position after them. */
+export function writeContents(
+  bytes: Uint8Array,
+  start: number,
+  record: RecordToWrite,
+  headerKeys: readonly Uint8Array[],
+): number {
+  let position = writeNullable(bytes, start, record.key);
+  position = writeNullable(bytes, position, record.value);
+  position = writeVarint(bytes, position, headerKeys.length);
+  for (let i = 0; i < headerKeys.length; i++) {
+    position = writeNullable(bytes, position, headerKeys[i] as Uint8Array);
+    position = writeNullable(bytes, position, record.headers?.[i]?.value ?? null);
+  }
+  return position;
+}
+
+/**
+ * Compresses a batch, and writes its header and CRC. `uncompressed` has room for the header, followed by the records. It is
+ * returned itself if the batch has no codec.
+ */
+export function finishBatch(
+  uncompressed: Uint8Array,
+  batch: Omit<BatchToWrite, 'records'>,
+  summary: RecordSummary,
+  codecs: Codecs | undefined,
+): Uint8Array {
+  const { codec = codecNone } = batch;
+  let bytes = uncompressed;
+  if (codec !== codecNone) {
+    const records = uncompressed.subarray(layout.batchHeaderBytes);
+    const packed = expectDefined(codecs, 'a compressed batch needs codecs').compress(codec, records, batch.compressionLevel);
+    bytes = new Uint8Array(layout.batchHeaderBytes + packed.length);
+    bytes.set(packed, layout.batchHeaderBytes);
+  }
+  const { baseOffset, lastOffset } = summary;
   assert(Number.isSafeInteger(baseOffset) && lastOffset - baseOffset <= 0x7fff_ffff, `offsets ${baseOffset} to ${lastOffset}`);
   writeInt64(bytes, layout.baseOffsetPosition, baseOffset);
   writeInt32(bytes, layout.lengthPosition, bytes.length - layout.lengthOverheadBytes);
@@ -156,17 +192,17 @@ function finishBatch(bytes: Uint8Array, batch: BatchToWrite, plan: Plan): Uint8A
   bytes[layout.magicPosition] = layout.currentMagic;
   writeInt16(bytes, layout.attributesPosition, attributesOf(batch));
   writeInt32(bytes, layout.lastOffsetDeltaPosition, lastOffset - baseOffset);
-  writeInt64(bytes, layout.baseTimestampPosition, plan.baseTimestamp);
-  writeInt64(bytes, layout.maxTimestampPosition, plan.maxTimestamp);
+  writeInt64(bytes, layout.baseTimestampPosition, summary.baseTimestamp);
+  writeInt64(bytes, layout.maxTimestampPosition, summary.maxTimestamp);
   writeInt64(bytes, layout.producerIdPosition, batch.producerId ?? layout.noProducerId);
   writeInt16(bytes, layout.producerEpochPosition, batch.producerEpoch ?? layout.noProducerEpoch);
   writeInt32(bytes, layout.baseSequencePosition, batch.baseSequence ?? layout.noSequence);
-  writeInt32(bytes, layout.recordsCountPosition, batch.records.length);
+  writeInt32(bytes, layout.recordsCountPosition, summary.count);
   writeInt32(bytes, layout.crcPosition, crc32c(bytes, layout.attributesPosition));
   return bytes;
 }
 
-function attributesOf(batch: BatchToWrite): number {
+function attributesOf(batch: Omit<BatchToWrite, 'records'>): number {
   let attributes: number = batch.codec ?? codecNone;
   if (batch.timestampType === 'LogAppendTime') attributes |= layout.logAppendTimeFlag;
   if (batch.isTransactional === true) attributes |= layout.transactionalFlag;

@@ -43,6 +43,8 @@ export { RecordCursor } from './cursor.ts';
 export {
   decodeRecords,
   decodeRecordsAt,
+  expectEndOfRecords,
+  openRecords,
   readHeaders,
   uncompressedRecords,
   type DecodedRecord,
