@@ -1,5 +1,5 @@
 /**
- * Counts the records that `jackdaw produce` has sent, and limits how many of them are unacknowledged. Reading the input pauses at
+ * Counts the records that a command has produced, and limits how many of them are unacknowledged. Reading the input pauses at
  * that limit, so an input of any length needs the same memory.
  */
 import type { Delivery, DeliveryListener, ProducerRecord } from '@jackdaw/client';
@@ -8,19 +8,24 @@ import type { ProduceSink } from './produce-sink.ts';
 export interface WindowOptions {
   /** The maximum number of unacknowledged records. */
   readonly maxRecords?: number;
-  readonly onDelivered: (delivery: Delivery) => void;
+  /** The maximum size of the unacknowledged records. */
+  readonly maxBytes?: number;
+  readonly onDelivered?: (delivery: Delivery) => void;
+  /** Called for every record that fails. */
+  readonly onFailed?: (error: Error, line: number | null) => void;
   /** Converts the first error for the user. `line` is that of the record that failed. */
-  readonly explain: (error: Error, line: number | null) => Error;
+  readonly explain?: (error: Error, line: number | null) => Error;
 }
 
 const defaultMaxRecords = 20_000;
-/** The maximum size of the unacknowledged records. It is below the producer's buffer size, so they never wait for room there. */
-const maxBytes = 16 * 1024 * 1024;
+/** This is below the producer's buffer size, so records never wait for room there. */
+const defaultMaxBytes = 16 * 1024 * 1024;
 
 export class SendWindow {
   readonly #sink: Pick<ProduceSink, 'dispatch'>;
   readonly #options: WindowOptions;
   readonly #maxRecords: number;
+  readonly #maxBytes: number;
   #sent = 0;
   #delivered = 0;
   #failure: Error | undefined;
@@ -32,6 +37,7 @@ export class SendWindow {
     this.#sink = sink;
     this.#options = options;
     this.#maxRecords = options.maxRecords ?? defaultMaxRecords;
+    this.#maxBytes = options.maxBytes ?? defaultMaxBytes;
   }
 
   get sent(): number {
@@ -48,7 +54,7 @@ export class SendWindow {
   }
 
   get isFull(): boolean {
-    return this.#pendingRecords >= this.#maxRecords || this.#pendingBytes >= maxBytes;
+    return this.#pendingRecords >= this.#maxRecords || this.#pendingBytes >= this.#maxBytes;
   }
 
   send(record: ProducerRecord, line: number | null): void {
@@ -66,10 +72,12 @@ export class SendWindow {
   }
 
   readonly #settle: Settle = (outcome, line, sizeBytes) => {
-    if (outcome instanceof Error) this.#failure ??= this.#options.explain(outcome, line);
-    else {
+    if (outcome instanceof Error) {
+      this.#failure ??= this.#options.explain?.(outcome, line) ?? outcome;
+      this.#options.onFailed?.(outcome, line);
+    } else {
       this.#delivered++;
-      this.#options.onDelivered(outcome);
+      this.#options.onDelivered?.(outcome);
     }
     this.#pendingRecords--;
     this.#pendingBytes -= sizeBytes;

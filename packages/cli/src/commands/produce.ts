@@ -1,7 +1,6 @@
 /**
  * `jackdaw produce`: produces one record per line of standard input or a file, the same record --count times, or tombstones.
  */
-import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipJsonSpace } from '@jackdaw/base';
@@ -14,7 +13,7 @@ import { expectTarget } from '../find-topic.ts';
 import { duration, flag, integer, repeated, text } from '../input/options.ts';
 import { jsonRecordParser, type JsonRecord } from '../input/json-records.ts';
 import { keyFieldReader, type KeyOfValue } from '../input/key-field.ts';
-import { lineBatches, withoutByteOrderMark } from '../input/lines.ts';
+import { lineBatches, openLines, withoutByteOrderMark } from '../input/lines.ts';
 import { readerOptions, type ReaderOptions } from '../input/reader-options.ts';
 import { lineParser, parseHeader } from '../input/record-reader.ts';
 import { readTombstoneKeys, type TombstoneKey } from '../input/tombstone-keys.ts';
@@ -25,6 +24,7 @@ import { SchemaDecoder } from '../schema/schema-decoder.ts';
 import { schemaArguments, schemaEncoder, type Encode } from '../schema/schema-encoder.ts';
 import { SendWindow } from '../send-window.ts';
 import { openSink, type ProduceSink } from '../produce-sink.ts';
+import { sizeOptions } from '../produce-sizes.ts';
 import { planTombstones } from '../produce-tombstones.ts';
 
 export const command = defineCommand({
@@ -97,7 +97,8 @@ export const command = defineCommand({
     );
     const times = { lingerMs: Number(args.linger ?? 5), timeoutMs: context.timeoutMs };
     const options = producerOptions(args.compression ?? 'none', args.acks ?? 'all', times);
-    const sinkOptions = { ...options, partitioner, ...sizeOptions(context.properties) };
+    const isOneRecord = hasFixedValue && !isReadingKeys && (args.count ?? 1) === 1;
+    const sinkOptions = { ...options, partitioner, ...(await sizeOptions(cluster, topic, context.properties, isOneRecord)) };
     for (const warning of reader.warnings) context.out.warn(warning);
     const base = { topic, ...(args.partition === undefined ? {} : { partition: args.partition }) };
     const schemas = schemaArguments(args, reader.properties);
@@ -207,17 +208,7 @@ function producerOptions(compression: string, acks: string, times: { lingerMs: n
     compression: codec,
     lingerMs: times.lingerMs,
     deliveryTimeoutMs: times.timeoutMs,
-    batchSizeBytes: 128 * 1024,
   };
-}
-
-/** Unless the user sets `max.request.size`, the topic's `max.message.bytes` decides how large a record may be. */
-function sizeOptions(properties: ReadonlyMap<string, string>): ProducerOptions {
-  const size = properties.get('max.request.size')?.trim() ?? '';
-  // Leave room for the headers of the batch and the request. A broker closes the connection after a request above 100 MiB.
-  if (size === '') return { maxRecordSizeBytes: 99 * 1024 * 1024 };
-  if (/^[1-9]\d*$/.test(size)) return { maxRequestSizeBytes: Number(size) };
-  throw new UsageError(`max.request.size is ${JSON.stringify(size)}, but must be a positive number of bytes`);
 }
 
 /** The topic, and the partition from `--partition`. */
@@ -294,7 +285,7 @@ async function* records(context: Context, source: Source): AsyncGenerator<Iterab
     const headers = headersInLine.length === 0 ? fixedHeaders : [...fixedHeaders, ...headersInLine];
     return encode({ topic: base.topic, partition, timestamp, headers, key, value });
   };
-  function* recordsOf(lines: readonly Buffer[]): Generator<InputRecord, void> {
+  function* recordsOf(lines: Iterable<Buffer>): Generator<InputRecord, void> {
     for (const bytes of lines) {
       number++;
       // Concatenated files have a byte-order mark on a later line too, where it would become part of a key.
@@ -325,9 +316,8 @@ function* repeatEach(
 }
 
 function openInput({ stdin, out }: Context, file: string | undefined, content: 'record' | 'key'): Readable {
-  if (file !== undefined) return createReadStream(file);
-  if (stdin.isTTY) out.note(`type one ${content} per line; press Ctrl-D to finish`);
-  return stdin;
+  if (file === undefined && stdin.isTTY) out.note(`type one ${content} per line; press Ctrl-D to finish`);
+  return openLines(stdin, file);
 }
 
 /** Returns a check that warns once, before the first record that retention would delete. */

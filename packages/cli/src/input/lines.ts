@@ -3,6 +3,7 @@
  *
  * Only \n and \r\n end a line, because JSON may contain other Unicode line separators. Lines are returned as raw bytes.
  */
+import { createReadStream, ReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { TextDecoder } from 'node:util';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
@@ -37,30 +38,39 @@ export async function* lineBatches(
   input: Readable,
   signal: AbortSignal,
   convert: (chunks: Chunks) => Chunks = (chunks) => chunks,
-): AsyncGenerator<Buffer[], void> {
+): AsyncGenerator<Iterable<Buffer>, void> {
   /** The chunks of the current, unfinished line. */
   let open: Buffer[] = [];
   let openBytes = 0;
   for await (const chunk of convert(chunksOf(input, signal))) {
-    const lines: Buffer[] = [];
-    let start = 0;
-    for (let end = chunk.indexOf(lineFeed); end >= 0; end = chunk.indexOf(lineFeed, start)) {
-      let line = chunk.subarray(start, end);
-      if (openBytes > 0) {
-        line = Buffer.concat([...open, line]);
-        open = [];
-        openBytes = 0;
-      }
-      lines.push(line[line.length - 1] === carriageReturn ? line.subarray(0, -1) : line);
-      start = end + 1;
+    const end = chunk.lastIndexOf(lineFeed) + 1;
+    if (end > 0) {
+      yield linesOf(open, chunk.subarray(0, end));
+      [open, openBytes] = [[], 0];
     }
-    if (lines.length > 0) yield lines;
     if (signal.aborted) return;
-    if (start < chunk.length) open.push(chunk.subarray(start));
-    openBytes += chunk.length - start;
+    if (end < chunk.length) open.push(chunk.subarray(end));
+    openBytes += chunk.length - end;
     if (openBytes > maxLineBytes) throw new UsageError(`a line has more than ${maxLineBytes} bytes`);
   }
   if (open.length > 0 && !signal.aborted) yield [Buffer.concat(open)];
+}
+
+/** Splits a chunk that ends with a line feed. `open` has the start of its first line. */
+function* linesOf(open: readonly Buffer[], chunk: Buffer): Generator<Buffer, void> {
+  for (let start = 0, end = 0; start < chunk.length; start = end + 1) {
+    end = chunk.indexOf(lineFeed, start);
+    let line = chunk.subarray(start, end);
+    if (start === 0 && open.length > 0) line = Buffer.concat([...open, line]);
+    yield line[line.length - 1] === carriageReturn ? line.subarray(0, -1) : line;
+  }
+}
+
+/** Opens a file, or else standard input. A file is read in large chunks, because each read is a round trip to another thread. */
+export function openLines(stdin: Readable, file?: string): Readable {
+  const highWaterMark = 1024 * 1024;
+  if (file !== undefined) return createReadStream(file, { highWaterMark });
+  return stdin instanceof ReadStream ? createReadStream('', { fd: 0, autoClose: false, highWaterMark }) : stdin;
 }
 
 /** Drops a byte-order mark, and converts the UTF-16 that it may announce to UTF-8. Other bytes are unchanged. */

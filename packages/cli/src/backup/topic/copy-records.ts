@@ -1,10 +1,10 @@
 /** Produces a topic's records from a restore point. */
 import { expectDefined } from '@jackdaw/base';
 import type { PartitionBackup } from '@jackdaw/broker';
-import { deliveryDelayKey, Producer, type Delivery } from '@jackdaw/client';
+import { deliveryDelayKey, Producer, type Delivery, type DeliveryListener, type ProducerRecord } from '@jackdaw/client';
 import { codecNames } from '@jackdaw/protocol';
 import { fromBroker } from '../../broker-package.ts';
-import type { PlannedTopic, RestorePlan } from './restore-plan.ts';
+import type { PlannedTopic, RestoredRecord, RestorePlan } from './restore-plan.ts';
 
 export interface CopyEvents {
   readonly onTimestamp: (timestamp: number) => void;
@@ -41,7 +41,7 @@ export async function copyRecords(plan: RestorePlan, topic: PlannedTopic, events
         if (timestamp >= hiddenFromMs && timestamp > window.firstTimestamp + maxHiddenSpanMs) await window.drain();
         events.onTimestamp(timestamp);
         const sizeBytes = recordOverheadBytes + (key?.length ?? 0) + (value?.length ?? 0);
-        window.add({ offset, timestamp, sizeBytes }, producer.send({ topic: topic.name, ...restored }));
+        producer.dispatch(toProducerRecord(topic.name, restored), window.add(offset, timestamp, sizeBytes));
         count++;
       }
       if (window.sizeBytes >= windowBytes) await window.drain();
@@ -50,11 +50,18 @@ export async function copyRecords(plan: RestorePlan, topic: PlannedTopic, events
   };
 
   try {
+    // Until the topic's metadata is cached, each record would wait for it in a promise of its own.
+    await plan.cluster.retrying(() => plan.cluster.topic(topic.name), { what: `find topic ${topic.name}` });
     await forEachPartition(topic.backups, copyPartition);
   } finally {
     for (const producer of producers) producer.abandon();
   }
   return count;
+}
+
+/** Naming the fields is several times as fast as spreading them. */
+function toProducerRecord(topic: string, { partition, key, value, headers, timestamp }: RestoredRecord): ProducerRecord {
+  return { topic, partition, key: key ?? null, value, headers: headers ?? [], timestamp };
 }
 
 /** The records of one partition that have been sent, but whose acknowledgements have not been awaited yet. */
@@ -64,7 +71,10 @@ class SendWindow {
   firstTimestamp = Infinity;
   readonly #partition: number;
   readonly #onRestored: (oldOffset: number, newOffset: number) => void;
-  #sent: { readonly oldOffset: number; readonly delivery: Promise<Delivery> }[] = [];
+  #sent: SentRecord[] = [];
+  #pendingCount = 0;
+  #failure: Error | null = null;
+  #wakeUp: (() => void) | null = null;
   #endOffset = 0;
 
   constructor(partition: number, onRestored: (oldOffset: number, newOffset: number) => void) {
@@ -72,17 +82,21 @@ class SendWindow {
     this.#onRestored = onRestored;
   }
 
-  add(record: { offset: number; timestamp: number; sizeBytes: number }, delivery: Promise<Delivery>): void {
-    // Prevents an unhandled rejection. A failed send throws later, in `drain`.
-    delivery.catch(() => undefined);
-    if (this.#sent.length === 0) this.firstTimestamp = record.timestamp;
-    this.#sent.push({ oldOffset: record.offset, delivery });
-    this.sizeBytes += record.sizeBytes;
+  /** Returns the listener for the record's outcome. */
+  add(oldOffset: number, timestamp: number, sizeBytes: number): DeliveryListener {
+    if (this.#sent.length === 0) this.firstTimestamp = timestamp;
+    const record = new SentRecord(oldOffset, this.#onSettled);
+    this.#sent.push(record);
+    this.#pendingCount++;
+    this.sizeBytes += sizeBytes;
+    return record;
   }
 
+  /** Throws as soon as a record has failed. */
   async drain(): Promise<void> {
-    for (const { oldOffset, delivery } of this.#sent) {
-      const { partition, offset } = await delivery;
+    while (this.#pendingCount > 0 && this.#failure === null) await new Promise<void>((resolve) => (this.#wakeUp = resolve));
+    if (this.#failure !== null) throw this.#failure;
+    for (const { oldOffset, partition, offset } of this.#sent) {
       // A scheduled record may have moved to the partition of its id.
       if (partition !== this.#partition) continue;
       this.#onRestored(oldOffset, offset);
@@ -91,8 +105,36 @@ class SendWindow {
     [this.#sent, this.sizeBytes, this.firstTimestamp] = [[], 0, Infinity];
   }
 
+  readonly #onSettled = (error: Error | null): void => {
+    this.#failure ??= error;
+    if (--this.#pendingCount === 0 || error !== null) this.#wakeUp?.();
+  };
+
   async close(): Promise<void> {
     await this.drain();
     this.#onRestored(Infinity, this.#endOffset);
+  }
+}
+
+/** Remembers where a record was written. */
+class SentRecord implements DeliveryListener {
+  readonly oldOffset: number;
+  partition = -1;
+  offset = -1;
+  readonly #onSettled: (error: Error | null) => void;
+
+  constructor(oldOffset: number, onSettled: (error: Error | null) => void) {
+    this.oldOffset = oldOffset;
+    this.#onSettled = onSettled;
+  }
+
+  resolve({ partition, offset }: Delivery): void {
+    this.partition = partition;
+    this.offset = offset;
+    this.#onSettled(null);
+  }
+
+  reject(error: Error): void {
+    this.#onSettled(error);
   }
 }

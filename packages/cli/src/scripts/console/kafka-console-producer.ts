@@ -8,9 +8,10 @@ import { errorMessageOf } from '@jackdaw/base';
 import { Producer, ScheduleRouter, type Cluster } from '@jackdaw/client';
 import type { Context } from '../../command.ts';
 import { CommandError, describeFailure, exitCodes, failureLines, UsageError } from '../../failure.ts';
-import { eachLine, withJavaLineEnds } from '../../input/lines.ts';
+import { lineBatches, openLines, withJavaLineEnds } from '../../input/lines.ts';
 import { lineFormatOf, lineProperties } from '../../input/reader-options.ts';
 import { lineParser, type LineRecord } from '../../input/record-reader.ts';
+import { SendWindow } from '../../send-window.ts';
 import { warnOfOperands } from '../option-rules.ts';
 import type { ScriptArgs } from '../script-args.ts';
 import type { KafkaScript } from '../script.ts';
@@ -125,34 +126,38 @@ async function sendLines(context: Context, cluster: Cluster, { topic, parse, opt
   const producer = new Producer(cluster, options);
   const router = new ScheduleRouter(cluster, producer);
   const prompt = (): void => (stdin.isTTY && out.isTerminal ? out.raw('>') : undefined);
-  const counts = { lines: 0, failures: 0, pendingBytes: 0 };
-  const send = async (record: LineRecord, lineNumber: number, sizeBytes: number): Promise<void> => {
-    counts.pendingBytes += sizeBytes;
-    try {
-      await router.send({ topic, ...record });
-    } catch (error) {
+  const window = new SendWindow(router, {
+    maxRecords: isSync ? 1 : Math.ceil(options.bufferBytes / recordOverheadBytes),
+    maxBytes: options.bufferBytes,
+    onFailed: (error, line) => {
       const { code, message } = describeFailure(error);
-      counts.failures++;
-      out.errorLines(failureLines({ code, message: `line ${lineNumber}: ${message}`, hint: undefined, exitCode: 1 }));
+      out.errorLines(failureLines({ code, message: `line ${line}: ${message}`, hint: undefined, exitCode: 1 }));
+    },
+  });
+  const sendInput = async (): Promise<void> => {
+    prompt();
+    for await (const lines of lineBatches(openLines(stdin), signal, withJavaLineEnds)) {
+      for (const line of lines) {
+        const lineNumber = window.sent + 1;
+        const { key, value, headers } = parseLine(parse, line, lineNumber);
+        if (lineNumber === 1) await waitForTopic(context, cluster, topic);
+        window.send({ topic, key, value, headers }, lineNumber);
+        if (window.isFull) await Promise.all([window.waitForRoom(), producer.flush()]);
+        if (isSync && window.failure !== undefined) return;
+        prompt();
+        if (signal.aborted) return;
+      }
     }
-    counts.pendingBytes -= sizeBytes;
   };
   try {
-    prompt();
-    for await (const line of eachLine(stdin, signal, withJavaLineEnds)) {
-      const record = parseLine(parse, line, ++counts.lines);
-      if (counts.lines === 1) await waitForTopic(context, cluster, topic);
-      const sending = send(record, counts.lines, line.length + recordOverheadBytes);
-      if (isSync || counts.pendingBytes >= options.bufferBytes) await Promise.all([sending, producer.flush()]);
-      if (isSync && counts.failures > 0) break;
-      prompt();
-    }
+    await sendInput();
   } finally {
     await router.flush();
     await producer.close();
   }
-  if (counts.failures > 0)
-    throw new CommandError('NOT_ACKNOWLEDGED', `${counts.failures} of ${counts.lines} record(s) were not acknowledged`);
+  const { sent, delivered } = window;
+  if (delivered < sent)
+    throw new CommandError('NOT_ACKNOWLEDGED', `${sent - delivered} of ${sent} record(s) were not acknowledged`);
 }
 
 function parseLine(parse: Sending['parse'], line: Buffer, lineNumber: number): LineRecord {
