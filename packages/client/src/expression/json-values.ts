@@ -25,12 +25,15 @@ class JsonReader {
   readonly #bytes: Buffer;
   /** The whole input, if it is ASCII and so has the same positions as the bytes. Slicing it is faster than decoding a token. */
   readonly #ascii: string | null;
+  /** False if it is known that the input has no backslash. */
+  readonly #mayHaveEscapes: boolean;
   #position = 0;
   #valueCount = 0;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
     this.#ascii = isAscii(bytes) ? bytes.toString('latin1') : null;
+    this.#mayHaveEscapes = this.#ascii?.includes('\\') ?? true;
   }
 
   readAll(): JsonValue | undefined {
@@ -75,11 +78,19 @@ class JsonReader {
     const end = endOfJsonScalar(this.#bytes, start);
     if (end < 0) return undefined;
     this.#position = end;
-    const token = this.#ascii?.slice(start, end) ?? this.#bytes.toString('utf8', start, end);
-    if (token.startsWith('"')) return token.includes('\\') ? (JSON.parse(token) as string) : token.slice(1, -1);
+    if (this.#bytes[start] === JsonByte.quote) {
+      const text = this.#text(start + 1, end - 1);
+      return this.#mayHaveEscapes && text.includes('\\') ? (JSON.parse(`"${text}"`) as string) : text;
+    }
+    const token = this.#text(start, end);
     if (token === 'null') return null;
     if (token === 'true' || token === 'false') return token === 'true';
-    return numberIn(token) ?? Number(token);
+    const rounded = Number(token);
+    return Number.isFinite(rounded) && !Number.isInteger(rounded) ? rounded : (numberIn(token) ?? rounded);
+  }
+
+  #text(start: number, end: number): string {
+    return this.#ascii?.slice(start, end) ?? this.#bytes.toString('utf8', start, end);
   }
 
   #accept(byte: number): boolean {

@@ -56,7 +56,7 @@ export class AvroDecoder {
   read(schema: AvroSchema): unknown {
     try {
       const value = this.#value(schema);
-      const { length } = this.#in.rest();
+      const length = this.#in.remainingBytes;
       if (length === 0) return value;
       const bytes = length === 1 ? '1 byte follows' : `${length} bytes follow`;
       throw new InvalidDataError(`${bytes} the end of the data, so it was not written with this schema`);

@@ -4,14 +4,17 @@
 import { exactText } from './exact-text.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 
+/** Up to this length, a loop is faster than the native decoder. */
+const maxLoopedLength = 12;
+/** Floats are copied here, which is faster than creating a view of each record. */
+const scratch = new DataView(new ArrayBuffer(8));
+
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   #at = 0;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
   byte(): number {
@@ -19,11 +22,11 @@ export class ByteReader {
   }
 
   float(): number {
-    return this.#view.getFloat32(this.#take(4), true);
+    return this.#copy(4).getFloat32(0, true);
   }
 
   double(): number {
-    return this.#view.getFloat64(this.#take(8), true);
+    return this.#copy(8).getFloat64(0, true);
   }
 
   /** Reads a zigzag varint. Returns a bigint if the value is not a safe integer. */
@@ -60,17 +63,34 @@ export class ByteReader {
   }
 
   sized(): Uint8Array {
-    const length = this.long();
-    if (length < 0) throw new InvalidDataError(`invalid length ${length}`);
-    return this.raw(Number(length));
+    return this.raw(this.#length());
   }
 
   text(): string {
-    return exactText(this.sized());
+    const length = this.#length();
+    const start = this.#take(length);
+    const ascii = length <= maxLoopedLength ? asciiText(this.#bytes, start, this.#at) : null;
+    return ascii ?? exactText(this.#bytes.subarray(start, this.#at));
   }
 
   rest(): Uint8Array {
-    return this.raw(this.#bytes.length - this.#at);
+    return this.raw(this.remainingBytes);
+  }
+
+  get remainingBytes(): number {
+    return this.#bytes.length - this.#at;
+  }
+
+  #length(): number {
+    const length = this.long();
+    if (length < 0) throw new InvalidDataError(`invalid length ${length}`);
+    return Number(length);
+  }
+
+  #copy(length: number): DataView {
+    const start = this.#take(length);
+    for (let i = 0; i < length; i++) scratch.setUint8(i, this.#bytes[start + i] as number);
+    return scratch;
   }
 
   #take(length: number): number {
@@ -79,6 +99,17 @@ export class ByteReader {
     this.#at += length;
     return start;
   }
+}
+
+/** Returns null if the bytes are not ASCII. */
+function asciiText(bytes: Uint8Array, start: number, end: number): string | null {
+  let text = '';
+  for (let at = start; at < end; at++) {
+    const byte = bytes[at] as number;
+    if (byte > 127) return null;
+    text += String.fromCharCode(byte);
+  }
+  return text;
 }
 
 function signed(zigzag: bigint): number | bigint {

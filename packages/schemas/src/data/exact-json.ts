@@ -14,13 +14,18 @@ export const maxLevels = limitTable.schemaDepth.value;
 
 const { quote, backslash, colon, comma, openBrace, closeBrace, openBracket, closeBracket } = JsonByte;
 const minus = 0x2d;
+const dot = 0x2e;
+const zero = 0x30;
 
 const maxDigits = limitTable.numberDigits.value;
 /** The maximum number of digits in a number's exponent. Up to this length, arithmetic on exponents is exact in a double. */
 const maxExponentDigits = 15;
 
-/** Matches every literal that a double might not reproduce: a long one, an exponent, a trailing zero or a tiny fraction. */
-const fragileNumber = /[\d.]{16}|[eE]|\.\d*0$|\.0{6}/;
+/** A double reproduces every decimal with at most this many digits. */
+const maxExactDigits = 15;
+/** The most characters that `JSON.stringify` writes for a number, and for one UTF-16 code unit of a string. */
+const maxNumberLength = 25;
+const maxEscapeLength = 6;
 /** A hidden property of a parsed object with numeric keys, which lists all its keys in their original order. */
 const keyOrder = Symbol('keyOrder');
 
@@ -55,11 +60,21 @@ function isParsedExactly(text: string): boolean {
     else if (isDigit(code) || code === minus) {
       const start = at;
       while (at + 1 < text.length && !isAfterNumber(text.charCodeAt(at + 1))) at++;
-      const literal = text.slice(start, at + 1);
-      if (fragileNumber.test(literal) && typeof numberOf(literal) !== 'number') return false;
+      if (isFragileNumber(text, start, at + 1) && typeof numberOf(text.slice(start, at + 1)) !== 'number') return false;
     }
   }
   return true;
+}
+
+/** Whether a double might not reproduce the literal: it is long, or has an exponent, a trailing zero or a tiny fraction. */
+function isFragileNumber(text: string, start: number, end: number): boolean {
+  if (end - start > maxExactDigits) return true;
+  for (let at = start + 1; at < end; at++) {
+    const code = text.charCodeAt(at);
+    if (isDigit(code)) continue;
+    if (code !== dot || text.charCodeAt(end - 1) === zero || text.startsWith('000000', at + 1)) return true;
+  }
+  return false;
 }
 
 function closingQuoteOf(text: string, openingQuote: number): number {
@@ -80,7 +95,7 @@ function isAfterNumber(code: number): boolean {
 
 /** Serializes a value as compact JSON, with the digits of its numbers. */
 export function exactJsonText(value: unknown): string {
-  return jsonText(value, () => undefined);
+  return plainLengthOf(value, Infinity) < Infinity ? JSON.stringify(value) : jsonText(value, () => undefined);
 }
 
 /**
@@ -89,12 +104,34 @@ export function exactJsonText(value: unknown): string {
  */
 export function limitedJsonText(value: unknown, effort: Effort, maxLength = maxDecodedLength): string {
   let left = effort === 'quick' ? maxQuickDecodedLength : maxLength;
+  if (plainLengthOf(value, left) < Infinity) return JSON.stringify(value);
   return jsonText(value, (length) => {
     left -= length;
     if (left >= 0) return;
     if (effort === 'quick') throw new NotQuickError();
     throw new DataLimitError(`the data has more than ${maxLength} characters as JSON`);
   });
+}
+
+/**
+ * Returns an upper bound for the length of a value's JSON. Returns Infinity if that exceeds `limit`, or if `JSON.stringify`,
+ * which is several times as fast as `jsonText`, would write the value differently.
+ */
+function plainLengthOf(value: unknown, limit: number): number {
+  let length = 2;
+  if (typeof value === 'string') length += maxEscapeLength * value.length;
+  else if (typeof value === 'number')
+    length = Math.abs(value) <= Number.MAX_SAFE_INTEGER && !Object.is(value, -0) ? maxNumberLength : Infinity;
+  else if (typeof value === 'boolean' || value === null) length = 'false'.length;
+  else if (Array.isArray(value)) {
+    for (let i = 0; i < value.length && length < Infinity; i++) length += 1 + plainLengthOf(value[i], limit - length);
+  } else if (typeof value === 'object' && Object.getPrototypeOf(value) === Object.prototype && !(keyOrder in value)) {
+    for (const name in value) {
+      length += 4 + maxEscapeLength * name.length + plainLengthOf((value as Record<string, unknown>)[name], limit - length);
+      if (length === Infinity) break;
+    }
+  } else return Infinity;
+  return length <= limit ? length : Infinity;
 }
 
 /** Reports the length of each piece to `count` before the pieces are joined. */
