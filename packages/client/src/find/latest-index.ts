@@ -6,6 +6,7 @@
  * different partitions, so if a key is in several, the latest timestamp decides among their last records.
  */
 import { hash } from 'node:crypto';
+import { assert } from '@jackdaw/base';
 import type { ConsumedRecord } from '../records.ts';
 
 export class TooManyKeysError extends Error {
@@ -27,18 +28,24 @@ const entryWords = 6;
 const Flag = { tombstone: 1, split: 2, valueSomewhere: 4, superseded: 8 } as const;
 const firstSlotCount = 1024;
 const maxLoad = 0.75;
+/** The low bits of a slot, which hold an entry's number plus 1. */
+const entryMask = (1 << 25) - 1;
 
 export class LatestIndex {
   readonly #maxKeys: number;
   readonly #words: Uint32Array<ArrayBuffer>;
   /** The offset and the timestamp of each entry. */
   readonly #positions: Float64Array<ArrayBuffer>;
-  /** A hash table with linear probing. A slot holds an entry's number plus 1, or 0 if it is free. */
+  /**
+   * A hash table with linear probing, in which 0 is a free slot. A slot's high bits repeat some of its entry's digest. That rules
+   * out most other keys without reading their entries, each of which would be a cache miss.
+   */
   #slots = new Uint32Array(0);
   #count = 0;
 
   /** A key counts toward `maxKeys` once for each partition that has it. */
   constructor(maxKeys: number) {
+    assert(maxKeys <= entryMask, 'a slot can number every entry');
     this.#maxKeys = maxKeys;
     // Resizable buffers grow without a copy. There is a spare entry, in which `add` prepares the key that it looks up.
     this.#words = new Uint32Array(new ArrayBuffer(0, { maxByteLength: (maxKeys + 1) * entryWords * 4 }));
@@ -56,9 +63,9 @@ export class LatestIndex {
     const slot = this.#slotOf(spare, true);
     if (this.#slots[slot] === 0) {
       if (spare === this.#maxKeys) throw new TooManyKeysError(`there are more than ${this.#maxKeys} keys`);
-      this.#slots[slot] = ++this.#count;
+      this.#fill(slot, this.#count++);
     }
-    const entry = (this.#slots[slot] as number) - 1;
+    const entry = this.#entryIn(slot);
     words[entry * entryWords + flagsWord] = record.value === null ? Flag.tombstone : Flag.valueSomewhere;
     this.#positions[2 * entry] = record.offset;
     this.#positions[2 * entry + 1] = record.timestamp;
@@ -86,19 +93,19 @@ export class LatestIndex {
 
   /** Rebuilds the table with one slot per key, which holds the newest of the key's entries. */
   #mergePartitions(): void {
-    const slots = this.#slots.fill(0);
+    this.#slots.fill(0);
     for (let entry = 0; entry < this.#count; entry++) {
       const slot = this.#slotOf(entry, false);
-      const other = (slots[slot] as number) - 1;
+      const other = this.#entryIn(slot);
       if (other < 0) {
-        slots[slot] = entry + 1;
+        this.#fill(slot, entry);
         continue;
       }
       const [newer, older] = this.#isNewer(entry, other) ? [entry, other] : [other, entry];
       const inherited = Flag.split | (this.#word(older, flagsWord) & Flag.valueSomewhere);
       this.#words[newer * entryWords + flagsWord] = this.#word(newer, flagsWord) | inherited;
       this.#words[older * entryWords + flagsWord] = Flag.superseded;
-      slots[slot] = newer + 1;
+      this.#fill(slot, newer);
     }
   }
 
@@ -117,9 +124,11 @@ export class LatestIndex {
     const comparedWords = isPerPartition ? digestWords + 1 : digestWords;
     // Mixing in the partition keeps a key that is in many partitions from filling a run of slots.
     const start = this.#word(entry, 0) + (isPerPartition ? Math.imul(this.#word(entry, partitionWord), 0x9e3779b1) : 0);
+    const tag = this.#tagOf(entry);
     for (let slot = start & mask; ; slot = (slot + 1) & mask) {
-      const other = (this.#slots[slot] as number) - 1;
+      const other = this.#entryIn(slot);
       if (other < 0) return slot;
+      if (((this.#slots[slot] as number) & ~entryMask) !== tag) continue;
       let word = 0;
       while (word < comparedWords && this.#word(other, word) === this.#word(entry, word)) word++;
       if (word === comparedWords) return slot;
@@ -131,7 +140,20 @@ export class LatestIndex {
     this.#words.buffer.resize(entryCount * entryWords * 4);
     this.#positions.buffer.resize(entryCount * 2 * 8);
     this.#slots = new Uint32Array(slotCount);
-    for (let entry = 0; entry < this.#count; entry++) this.#slots[this.#slotOf(entry, true)] = entry + 1;
+    for (let entry = 0; entry < this.#count; entry++) this.#fill(this.#slotOf(entry, true), entry);
+  }
+
+  /** Returns -1 for a free slot. */
+  #entryIn(slot: number): number {
+    return ((this.#slots[slot] as number) & entryMask) - 1;
+  }
+
+  #fill(slot: number, entry: number): void {
+    this.#slots[slot] = this.#tagOf(entry) | (entry + 1);
+  }
+
+  #tagOf(entry: number): number {
+    return this.#word(entry, 1) & ~entryMask;
   }
 
   #word(entry: number, word: number): number {

@@ -58,12 +58,13 @@ export async function scanKeys(
       let progress = { remaining: Infinity, atMs: 0 };
       consumer.resume(partitions);
       while (!signal.aborted) {
+        const remainders = unread.map((end) => Math.max(0, end.offset - positionOf(end)));
         // A fetch for a finished partition would wait for new records, and hold up the other partitions of its broker.
-        consumer.pause(unread.filter((end) => positionOf(end) >= end.offset));
-        unread = unread.filter((end) => positionOf(end) < end.offset);
+        consumer.pause(unread.filter((_, i) => remainders[i] === 0));
+        unread = unread.filter((_, i) => remainders[i] !== 0);
         const [first] = unread;
         if (first === undefined) break;
-        const remaining = unread.reduce((sum, end) => sum + end.offset - positionOf(end), 0);
+        const remaining = remainders.reduce((sum, remainder) => sum + remainder, 0);
         const nowMs = platform.clock.monotonicMs();
         if (remaining !== progress.remaining) progress = { remaining, atMs: nowMs };
         else if (nowMs - progress.atMs > deadlineMs)
