@@ -45,12 +45,13 @@ const isClone = existsSync(path.join(__dirname, '../../../scripts/bundle.mjs'));
 const idLength = 72;
 
 /**
- * Loads the CLI, or exits if it is not built.
+ * Loads the CLI for a command line, or exits if it is not built.
+ * @param {readonly string[]} argv
  * @returns {Promise<Pick<BundleExports, 'main' | 'machineMemoryBytes'>>}
  */
-async function loadCli() {
+async function loadCli(argv) {
   // Options can precede the command, so every argument counts. A topic with such a name only makes the start slower.
-  const name = process.argv.slice(2).some(needsBroker) ? 'broker' : 'client';
+  const name = argv.some(needsBroker) ? 'broker' : 'client';
   const cli = usesModules() ? await import('../dist/src/main.js') : loadFreshBundle(name);
   if (cli !== null) return cli;
   const hint = existsSync(path.join(__dirname, '../../../node_modules/esbuild'))

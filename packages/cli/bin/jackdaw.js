@@ -32,9 +32,10 @@ hint: https://nodejs.org has newer ones\n`);
 }
 
 async function run() {
-  const { main, machineMemoryBytes } = await loadCli();
+  const argv = process.argv.slice(2);
+  const { main, machineMemoryBytes } = await loadCli(argv);
   if (heapLimit !== null) heapLimit.fitHeapLimit(await machineMemoryBytes());
-  process.exitCode = await main(process.argv.slice(2));
+  process.exitCode = await main(argv);
 }
 
 void run();

@@ -14,11 +14,18 @@ export interface CommandRequest {
 }
 
 const [endMarker = '', jackdawBin = ''] = process.argv.slice(2);
-const launcher = createRequire(jackdawBin)('./bundle.js') as { loadCli(): Promise<typeof Cli> };
-const cli = launcher.loadCli();
+const launcher = createRequire(jackdawBin)('./bundle.js') as {
+  loadCli(argv: readonly string[]): Promise<typeof Cli>;
+  needsBroker(word: string): boolean;
+};
+/** The loaded bundles, by whether they have the broker. */
+const bundles = new Map<boolean, Promise<typeof Cli>>();
 
 async function run({ args, env, cwd }: CommandRequest): Promise<void> {
-  const { main } = await cli;
+  const { main } = await bundles.getOrInsertComputed(
+    args.some((word) => launcher.needsBroker(word)),
+    () => launcher.loadCli(args),
+  );
   process.argv = [process.execPath, jackdawBin, ...args];
   process.env = env;
   process.chdir(cwd);
