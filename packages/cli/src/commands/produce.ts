@@ -95,7 +95,8 @@ export const command = defineCommand({
     await expectTarget(cluster, { topic, partition: args.partition }, ({ partitions }) =>
       context.out.note(`topic "${topic}" was auto-created with ${partitions.length} partition(s)`),
     );
-    const times = { lingerMs: Number(args.linger ?? 5), timeoutMs: context.timeoutMs };
+    // With --sync, no other record can join a batch.
+    const times = { lingerMs: args.sync ? 0 : Number(args.linger ?? 5), timeoutMs: context.timeoutMs };
     const options = producerOptions(args.compression ?? 'none', args.acks ?? 'all', times);
     const isOneRecord = hasFixedValue && !isReadingKeys && (args.count ?? 1) === 1;
     const sinkOptions = { ...options, partitioner, ...(await sizeOptions(cluster, topic, context.properties, isOneRecord)) };
