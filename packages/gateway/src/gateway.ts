@@ -87,7 +87,7 @@ export class Gateway {
       clients,
       decoder,
       prefetch,
-      producers: new Producers(),
+      producers: new Producers(host),
       consumers: new Consumers(host, clients, prefetch, consumerSlots),
       receivers: new QueueReceivers(host, clients, consumerSlots),
       streams: new FairBudget(host.limits.ledgerOf('eventStreams')),
@@ -200,7 +200,7 @@ export class Gateway {
 
   #write(request: IncomingMessage, response: ServerResponse, { status, text, contentType }: RouteResponse): void {
     if (response.destroyed) return;
-    const bytes = Buffer.from(text);
+    const bytes = typeof text === 'string' ? Buffer.from(text) : text;
     const isWhole = request.complete;
     if (!isWhole) response.shouldKeepAlive = false;
     response.writeHead(status, {

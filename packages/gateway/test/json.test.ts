@@ -3,17 +3,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { RestError } from '../src/http/rest-error.ts';
-import { JsonCursor } from '../src/json/json-cursor.ts';
+import { JsonCursor, textIn } from '../src/json/json-cursor.ts';
+import { JsonOutput } from '../src/json/json-output.ts';
 import { JsonStream } from '../src/json/json-stream.ts';
-import { compactSteps } from '../src/json/json-check.ts';
+import { JsonCompactor } from '../src/json/json-check.ts';
 import { bytesOfBase64 } from '../src/json/json-text.ts';
 
 /** Returns the compacted JSON, or null if it is invalid. */
 function compact(bytes: Uint8Array): string | null {
-  const steps = compactSteps(bytes);
+  const compactor = new JsonCompactor(bytes);
   for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value === null ? null : Buffer.from(step.value).toString();
+    const result = compactor.step();
+    if (result !== 'unfinished') return result === null ? null : Buffer.from(result).toString();
   }
 }
 
@@ -124,6 +125,48 @@ test('a stream yields the same objects for any chunk size', async () => {
       },
     ),
   );
+});
+
+test('the end of a long string is found after any escapes, wherever a chunk ends', () => {
+  const text = fc.array(fc.constantFrom('"', '\\', '}', 'é', 'x'.repeat(11), 'x'.repeat(50))).map((parts) => parts.join(''));
+  const check = (value: string, size: number): void => {
+    const json = JSON.stringify({ value });
+    const cursor = new JsonCursor(Buffer.from(json));
+    assert.deepEqual(
+      Array.from(cursor.members('the body'), () => textIn(cursor.value())),
+      [value],
+    );
+    const bytes = Buffer.from(json + json);
+    const stream = new JsonStream(1_000_000, unlimited);
+    const found: Buffer[] = [];
+    for (let at = 0; at < bytes.length; at += size) found.push(...stream.push(bytes.subarray(at, at + size)));
+    assert.deepEqual(found.map(String), [json, json]);
+  };
+  fc.assert(fc.property(text, fc.integer({ min: 1, max: 200 }), check), { numRuns: 2_000, seed: 1 });
+});
+
+test('a value that takes many steps is compacted like a small one', () => {
+  const value = Array.from({ length: 5_000 }, (_, id) => ({ id, tags: ['a b', 'x'.repeat(id % 100)] }));
+  const json = JSON.stringify(value);
+  assert.equal(compact(Buffer.from(JSON.stringify(value, null, 2))), json);
+  assert.equal(compact(Buffer.from(json)), json);
+  assert.equal(compact(Buffer.from(json.slice(0, -1))), null);
+});
+
+test('an output holds strings and bytes of any size, and can end after any of them', () => {
+  const part = fc.tuple(fc.constantFrom('a', 'é', '€', '😀'), fc.constantFrom(0, 1, 340, 1_023, 70_000), fc.boolean());
+  const check = (parts: readonly [string, number, boolean][], keptCount: number): void => {
+    const output = new JsonOutput();
+    let kept = '';
+    for (const [i, [character, count, isBytes]] of parts.entries()) {
+      const text = character.repeat(count);
+      output.write(isBytes ? Buffer.from(text) : text);
+      if (i < keptCount) kept += text;
+    }
+    if (keptCount >= parts.length) assert.equal(output.sizeBytes, Buffer.byteLength(kept));
+    assert.equal(output.toBytes(Buffer.byteLength(kept), ']').toString(), `${kept}]`);
+  };
+  fc.assert(fc.property(fc.array(part), fc.nat(12), check), { seed: 1 });
 });
 
 test('a stream rejects non-objects, oversized objects and truncated input', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startIn } from '../src/events/event-query.ts';
-import { offsetsIn, positionText } from '../src/events/positions.ts';
+import { offsetsIn, positionEncoder, positionText } from '../src/events/positions.ts';
 
 const topic = { id: 'b1d5b2a4-6b5e-4c56-9f2e-0123456789ab', name: 'orders', partitions: new Map() };
 
@@ -15,6 +15,17 @@ test('a stream position survives encoding and decoding', () => {
   assert.equal(text, '456789ab.12..9007199254740991');
   assert.deepEqual(offsetsIn(text, topic), offsets);
   assert.deepEqual(offsetsIn(positionText(topic, new Map()), topic), new Map());
+});
+
+test('a position encoder replaces the offset of one partition', () => {
+  const offsets = new Map([
+    [0, 12],
+    [2, 7],
+  ]);
+  assert.deepEqual(
+    [0, 1, 2, 4].map((partition) => positionEncoder(topic, offsets, partition)(99)),
+    ['456789ab.99..7', '456789ab.12.99.7', '456789ab.12..99', '456789ab.12..7..99'],
+  );
 });
 
 test('a position from an earlier topic of the same name restarts from the beginning', () => {

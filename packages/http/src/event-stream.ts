@@ -47,23 +47,23 @@ export function openEventStream(scope: RequestScope): EventStream {
 }
 
 /**
- * Returns the memory that writing this text takes. Both the string and its encoded bytes count, because the string stays in
+ * Returns the memory that writing this text takes. A string counts in addition to its encoded bytes, because it stays in
  * memory until the bytes are flushed.
  */
-export function writeCostOf(text: string): number {
-  return text.length + Buffer.byteLength(text);
+export function writeCostOf(text: string | Buffer): number {
+  return typeof text === 'string' ? text.length + Buffer.byteLength(text) : text.length;
 }
 
 /**
  * Writes the text and resolves once the socket can accept more. Rejects if there is no memory for the text, or the scope is
  * aborted.
  */
-export async function writeAndDrain(scope: RequestScope, text: string): Promise<void> {
+export async function writeAndDrain(scope: RequestScope, text: string | Buffer): Promise<void> {
   const { response, signal } = scope;
   const size = writeCostOf(text);
   await scope.reserveSoon(size);
   signal.throwIfAborted();
-  if (!response.writableEnded && !response.write(Buffer.from(text))) {
+  if (!response.writableEnded && !response.write(typeof text === 'string' ? Buffer.from(text) : text)) {
     const onRead = scope.watchUnread();
     await new Promise<void>((resolve) => {
       const settle = (): void => {

@@ -215,7 +215,7 @@ export class RequestScope {
    * If the response to a read request does not fit in memory, the response is discarded and rebuilt later, so that a waiting
    * request holds no memory. A read request that has side effects must therefore reserve memory while building its response.
    */
-  async respond<Response extends { readonly text: string } | null>(build: () => Promise<Response>): Promise<Response> {
+  async respond<Response extends { readonly text: string | Buffer } | null>(build: () => Promise<Response>): Promise<Response> {
     const first = await build().then((response) => {
       if (response === null) return response;
       const bytes = Buffer.byteLength(response.text);

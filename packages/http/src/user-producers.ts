@@ -17,11 +17,15 @@ export class UserProducers {
     this.#options = options;
   }
 
+  send(cluster: Cluster, record: ProducerRecord, rights: { readonly mayWrite: boolean }): Promise<Delivery> {
+    return this.producerOf(cluster, rights).send(record);
+  }
+
   /**
-   * Sends a record. A user without the WRITE permission gets a non-idempotent producer, because InitProducerId would fail with
-   * an error that does not name the topic.
+   * A user without the WRITE permission gets a non-idempotent producer, because InitProducerId would fail with an error that does
+   * not name the topic.
    */
-  send({ ungated: cluster }: Cluster, record: ProducerRecord, { mayWrite }: { readonly mayWrite: boolean }): Promise<Delivery> {
+  producerOf({ ungated: cluster }: Cluster, { mayWrite }: { readonly mayWrite: boolean }): ScheduleRouter {
     const producers = mayWrite ? this.#idempotent : this.#plain;
     let producer = producers.get(cluster);
     if (producer === undefined) {
@@ -32,7 +36,7 @@ export class UserProducers {
       );
       producers.set(cluster, producer);
     }
-    return producer.send(record);
+    return producer;
   }
 
   /** Sends a dead letter's record. A redrive adds headers, so a record near the size limit fits only if it is compressed. */

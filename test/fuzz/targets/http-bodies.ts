@@ -17,7 +17,7 @@ const unlimited = {
   maxStepBytes: Infinity,
 };
 
-const { compactSteps } = await internal<typeof JsonCheck>('gateway/json/json-check');
+const { JsonCompactor } = await internal<typeof JsonCheck>('gateway/json/json-check');
 const { JsonStream } = await internal<typeof JsonStreams>('gateway/json/json-stream');
 const { offsetsIn, positionText } = await internal<typeof Positions>('gateway/events/positions');
 const { recordRequestOf } = await internal<typeof RecordRequests>('gateway/produce/record-request');
@@ -29,10 +29,10 @@ const slices = { isOver: false, next: (begin: () => void) => begin() } as unknow
 const topic = { id: 'b1d5b2a4-6b5e-4c56-9f2e-0123456789ab', name: 'orders', partitions: new Map() };
 
 function compact(bytes: Uint8Array): string | null {
-  const steps = compactSteps(bytes);
+  const compactor = new JsonCompactor(bytes);
   for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value === null ? null : Buffer.from(step.value).toString('latin1');
+    const result = compactor.step();
+    if (result !== 'unfinished') return result === null ? null : Buffer.from(result).toString('latin1');
   }
 }
 
@@ -94,8 +94,10 @@ export const httpTargets: readonly Target[] = [
         expect(isDeepStrictEqual(cut(bytes.length + 1), cut(3)), 'objects are cut elsewhere when they come in pieces');
       });
       const asRequest = await outcomeOf(async () => {
-        const { records } = await recordRequestOf(bytes, slices, unlimited);
-        expect(records.length > 0, 'a request without records');
+        const request = await recordRequestOf(bytes, slices, unlimited);
+        let count = 0;
+        await request.forEachRecord(() => void count++);
+        expect(count > 0, 'a request without records');
       });
       return asRequest === 'accepted' ? asRequest : whole;
     },

@@ -20,7 +20,7 @@ import { ownerOf, unavailable, type HttpUser, type RequestScope } from '@jackdaw
 import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost, TopicPattern } from '../host.ts';
 import type { DataFormat } from '../records/data-formats.ts';
-import { isPrefetchFull, type PrefetchBuffer, type PrefetchBuffers } from '../records/prefetch-buffers.ts';
+import { isPrefetchFull, isSamePartition, type PrefetchBuffer, type PrefetchBuffers } from '../records/prefetch-buffers.ts';
 import { retainedBytesOf } from '../records/record-decoder.ts';
 import { memberOf, readerOf, type RecordSource, type SourceOptions, type SourceSettings } from './record-source.ts';
 
@@ -75,7 +75,11 @@ export type RecordPosition = Pick<ConsumedRecord, 'topic' | 'partition' | 'offse
 /** The position of each partition's first record, by "topic/partition". */
 export function firstPositions(records: readonly RecordPosition[]): Map<string, RecordPosition> {
   const first = new Map<string, RecordPosition>();
-  for (const { topic, partition, offset } of records) {
+  let previous: RecordPosition | undefined;
+  for (const record of records) {
+    if (isSamePartition(record, previous)) continue;
+    previous = record;
+    const { topic, partition, offset } = record;
     const key = `${topic}/${partition}`;
     if (!first.has(key)) first.set(key, { topic, partition, offset });
   }

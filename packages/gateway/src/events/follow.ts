@@ -19,12 +19,13 @@ import { onClosed, unavailable, writeAndDrain, writeCostOf, type ApiError, type 
 import { expectTopicAcl } from '../http/authorization.ts';
 import { responseSent, type Call, type Route } from '../http/call.ts';
 import { restProblemOf, type RestProblem } from '../http/rest-error.ts';
-import { isPrefetchFull, type PrefetchBuffer, type RecordPosition } from '../records/prefetch-buffers.ts';
+import { JsonOutput } from '../json/json-output.ts';
+import { isPrefetchFull, lastPositions, type PrefetchBuffer, type RecordPosition } from '../records/prefetch-buffers.ts';
 import { topicOf } from '../topics/find-topic.ts';
 import { markRecords } from '../records/record-statuses.ts';
 import { eventQueryOf, type EventQuery } from './event-query.ts';
-import { eventText } from './event-text.ts';
-import { positionText } from './positions.ts';
+import { writeEvent } from './event-text.ts';
+import { positionEncoder, positionText } from './positions.ts';
 
 /**
  * The heartbeat interval. Many proxies close connections after 30 idle seconds. Heartbeats also let pages detect a dead broker.
@@ -34,8 +35,8 @@ const heartbeatMs = 10_000;
 const maxBytes = 256 * 1024;
 const maxPartitionBytes = 64 * 1024;
 const maxWaitMs = 2_000;
-/** Events are written together, up to this length. */
-const maxWriteLength = 64 * 1024;
+/** Events are written together, up to this size. */
+const maxWriteBytes = 64 * 1024;
 /**
  * A stream without memory for its fetched records retries after `memoryBackoffMs`, and fails after `maxPrefetchWaitMs`. The wait
  * is long, because many streams may need the same large batch at once.
@@ -43,10 +44,10 @@ const maxWriteLength = 64 * 1024;
 const memoryBackoffMs = 100;
 const maxPrefetchWaitMs = 60_000;
 /**
- * How many characters a busy stream must write before its prefetched records may be evicted again. Otherwise it could refetch the
+ * How many bytes a busy stream must write before its prefetched records may be evicted again. Otherwise it could refetch the
  * same batch for every write.
  */
-const minTurnLength = 1024 * 1024;
+const minTurnBytes = 1024 * 1024;
 /** A client counts as slow only after a write has waited this long, since every large write waits briefly. */
 const slowWriteMs = 100;
 
@@ -107,8 +108,8 @@ class Following {
   #pending: ConsumedRecord[] = [];
   #isWriting = false;
   #lastWriteMs = 0;
-  /** The number of characters written since the stream last discarded its prefetched records. */
-  #turnLength = 0;
+  /** The number of bytes written since the stream last discarded its prefetched records. */
+  #turnBytes = 0;
   #rewinds = 0;
 
   constructor(call: Call, cluster: Cluster, { topic, query }: { readonly topic: TopicState; readonly query: EventQuery }) {
@@ -130,7 +131,7 @@ class Following {
       cluster: this.#cluster,
       isIdle: () => this.#isWriting && host.clock.monotonicMs() - this.#lastWriteMs >= slowWriteMs,
       lastActiveMs: () => this.#lastWriteMs,
-      hasProgressed: () => this.#turnLength >= minTurnLength,
+      hasProgressed: () => this.#turnBytes >= minTurnBytes,
       onEvicted: () => this.#rewind(consumer),
     });
     const { decode } = buffer;
@@ -168,8 +169,8 @@ class Following {
   }
 
   /**
-   * Polls records into `#pending`, and returns their positions. It does not return the records, because a reference to one would
-   * keep its whole fetch in memory after an eviction.
+   * Polls records into `#pending`, and returns their last positions. It does not return the records, because a reference to one
+   * would keep its whole fetch in memory after an eviction.
    */
   async #poll(consumer: Consumer, buffer: PrefetchBuffer): Promise<RecordPosition[]> {
     const { host, signal } = this.#call;
@@ -186,7 +187,7 @@ class Following {
           continue;
         }
         this.#pending = records.toReversed();
-        return records.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+        return lastPositions(records);
       } catch (error) {
         if (!isPrefetchFull(error) || host.clock.monotonicMs() >= endMs) throw error;
       }
@@ -241,7 +242,7 @@ class Following {
   /** Discards the prefetched records. The next poll resumes after the last event that was sent. */
   #rewind(consumer: Consumer): void {
     this.#pending = [];
-    this.#turnLength = 0;
+    this.#turnBytes = 0;
     this.#rewinds++;
     this.#assign(consumer);
   }
@@ -262,26 +263,31 @@ class Following {
         for (const [partition, offset] of before) this.#offsets.set(partition, offset);
         return cost;
       }
-      this.#turnLength += text.length;
+      this.#turnBytes += text.length;
       await this.#write(text);
     }
     return 0;
   }
 
-  async #nextEvents(slices: Slices): Promise<string> {
+  async #nextEvents(slices: Slices): Promise<Buffer> {
     const { schemas, signal } = this.#call;
     schemas.onRecordsReceived();
     const formats = { key: this.#query.key, value: this.#query.value, schemas, slices };
-    let text = '';
-    while (text.length < maxWriteLength) {
+    const output = new JsonOutput();
+    let current: { readonly partition: number; readonly encodeId: (offset: number) => string } | undefined;
+    while (output.sizeBytes < maxWriteBytes) {
       if (slices.isOver) await new Promise<void>(slices.next);
       signal.throwIfAborted();
       const record = this.#pending.pop();
       if (record === undefined) break;
-      this.#offsets.set(record.partition, record.offset + 1);
-      text += await eventText(record, this.#position, formats);
+      const { partition, offset } = record;
+      if (current?.partition !== partition)
+        current = { partition, encodeId: positionEncoder(this.#topic, this.#offsets, partition) };
+      this.#offsets.set(partition, offset + 1);
+      const writing = writeEvent(output, record, current.encodeId(offset + 1), formats);
+      if (writing instanceof Promise) await writing;
     }
-    return text;
+    return output.toBytes();
   }
 
   /** Sends the position as an event, because browsers do not expose SSE comments to pages. */
@@ -294,7 +300,7 @@ class Following {
     return { open_transactions: openTransactions.map(({ partition, offset }) => ({ partition, offset })) };
   }
 
-  async #write(text: string): Promise<void> {
+  async #write(text: string | Buffer): Promise<void> {
     this.#isWriting = true;
     this.#lastWriteMs = this.#call.host.clock.monotonicMs();
     await writeAndDrain(this.#call.scope, text);

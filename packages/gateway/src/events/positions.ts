@@ -14,10 +14,25 @@ const pattern = /^[A-Za-z0-9]{8}(\.\d{0,16})*$/;
 /** The next offset by partition. A missing partition was added later and is read from its start. */
 export type Offsets = ReadonlyMap<number, number>;
 
-export function positionText({ id }: TopicState, offsets: Offsets): string {
-  const count = maxOf(offsets.keys(), -1) + 1;
-  const parts = Array.from({ length: count }, (_, partition) => offsets.get(partition) ?? '');
-  return [shortId(id), ...parts].join('.');
+export function positionText(topic: TopicState, offsets: Offsets): string {
+  return positionParts(topic, offsets).join('.');
+}
+
+/** Returns a function that encodes the position for any offset of one partition, while the other offsets stay as they are. */
+export function positionEncoder(topic: TopicState, offsets: Offsets, partition: number): (offset: number) => string {
+  const parts = positionParts(topic, offsets, partition);
+  const before = `${parts.slice(0, partition + 1).join('.')}.`;
+  const after = parts
+    .with(partition + 1, '')
+    .slice(partition + 1)
+    .join('.');
+  return (offset) => `${before}${offset}${after}`;
+}
+
+/** Returns the topic's id and an entry for each partition, at least up to `minLastPartition`. */
+function positionParts({ id }: TopicState, offsets: Offsets, minLastPartition = -1): (string | number)[] {
+  const count = Math.max(minLastPartition, maxOf(offsets.keys(), -1)) + 1;
+  return [shortId(id), ...Array.from({ length: count }, (_, partition) => offsets.get(partition) ?? '')];
 }
 
 /**

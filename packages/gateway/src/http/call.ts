@@ -43,8 +43,8 @@ export interface Call extends Parts {
 
 export interface RouteResponse {
   readonly status: number;
-  /** The JSON body, or '' for no content. */
-  readonly text: string;
+  /** The JSON body, as a string or in UTF-8, or '' for no content. */
+  readonly text: string | Buffer;
   /** Defaults to the media type of the API version. */
   readonly contentType?: string;
 }

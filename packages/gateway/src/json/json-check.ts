@@ -7,80 +7,90 @@ import { endOfJsonScalar, isJsonSpace, JsonByte, limitTable } from '@jackdaw/bas
 /** The maximum nesting depth, as in Java's Jackson. */
 const maxLevels = limitTable.jsonDepth.value;
 const stepBytes = 32 * 1024;
-/** Tokens shorter than this are copied byte by byte. */
+/** Runs of tokens shorter than this are copied byte by byte. */
 const shortBytes = 64;
 
 const { quote, comma, colon, openBrace, closeBrace, openBracket, closeBracket } = JsonByte;
+const noCloser: number = -1;
 
 type Expected = 'value' | 'value or ]' | 'name' | 'name or }' | 'colon' | 'comma or end';
 
-/** Returns the JSON without whitespace, or null if it is invalid. Yields periodically. */
-export function* compactSteps(bytes: Uint8Array): Generator<void, Uint8Array | null> {
-  const compact = new Uint8Array(bytes.length);
-  let size = 0;
-  /** The closing brackets of the objects and lists that are open. */
-  const open: number[] = [];
-  let expected: Expected = 'value';
-  let stepEnd = stepBytes;
-  for (let at = 0; at < bytes.length;) {
-    if (at >= stepEnd) {
-      yield;
-      stepEnd = at + stepBytes;
-    }
-    const byte = bytes[at];
-    if (isJsonSpace(byte)) {
-      at++;
-      continue;
-    }
-    const token = tokenAt(bytes, at, { expected, closer: open.at(-1) });
-    if (token === null) return null;
-    if (token.opens !== undefined && open.push(token.opens) > maxLevels) return null;
-    if (token.closes === true) open.pop();
-    ({ expected } = token);
-    if (token.end - at < shortBytes) while (at < token.end) compact[size++] = bytes[at++] as number;
-    else {
-      compact.set(bytes.subarray(at, token.end), size);
-      size += token.end - at;
-      at = token.end;
-    }
+/** This is a class rather than a generator, because creating a generator costs more than checking a small value does. */
+export class JsonCompactor {
+  readonly #bytes: Uint8Array;
+  #at = 0;
+  #expected: Expected = 'value';
+  /** The closing bracket of the innermost open object or list. */
+  #closer = noCloser;
+  readonly #outerClosers: number[] = [];
+  /** Allocated at the first whitespace. It has the tokens before `#runStart`. */
+  #compact: Uint8Array | null = null;
+  #compactBytes = 0;
+  #runStart = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
   }
-  return open.length === 0 && expected === 'comma or end' ? compact.subarray(0, size) : null;
-}
 
-interface Token {
-  readonly end: number;
-  readonly expected: Expected;
-  readonly opens?: number;
-  readonly closes?: true;
-}
-
-/**
- * Reads the next token, or returns null if it is not allowed here. `closer` is the innermost open container's closing bracket.
- */
-function tokenAt(
-  bytes: Uint8Array,
-  at: number,
-  { expected, closer }: { readonly expected: Expected; readonly closer: number | undefined },
-): Token | null {
-  const byte = bytes[at];
-  const end = at + 1;
-  const mayEnd = expected === 'comma or end' || expected === 'value or ]' || expected === 'name or }';
-  if (byte === closer && mayEnd) return { end, expected: 'comma or end', closes: true };
-  switch (expected) {
-    case 'comma or end':
-      return byte === comma && closer !== undefined ? { end, expected: closer === closeBrace ? 'name' : 'value' } : null;
-    case 'colon':
-      return byte === colon ? { end, expected: 'value' } : null;
-    case 'name':
-    case 'name or }':
-      return byte === quote ? scalar(endOfJsonScalar(bytes, at), 'colon') : null;
-    default:
+  /**
+   * Checks the next part of the input. At its end, returns the JSON without whitespace, which is the input itself if that has
+   * none. Returns null if the JSON is invalid.
+   */
+  step(): Uint8Array | null | 'unfinished' {
+    const bytes = this.#bytes;
+    let at = this.#at;
+    let expected = this.#expected;
+    let closer = this.#closer;
+    for (const stepEnd = Math.min(bytes.length, at + stepBytes); at < stepEnd;) {
+      const byte = bytes[at];
+      if (isJsonSpace(byte)) {
+        this.#copyRun(at);
+        this.#runStart = ++at;
+      } else if (byte === closer && (expected === 'comma or end' || expected === 'value or ]' || expected === 'name or }')) {
+        closer = this.#outerClosers.pop() ?? noCloser;
+        expected = 'comma or end';
+        at++;
+      } else if (expected === 'comma or end') {
+        if (byte !== comma || closer === noCloser) return null;
+        expected = closer === closeBrace ? 'name' : 'value';
+        at++;
+      } else if (expected === 'colon') {
+        if (byte !== colon) return null;
+        expected = 'value';
+        at++;
+      } else if (expected === 'name' || expected === 'name or }') {
+        at = byte === quote ? endOfJsonScalar(bytes, at) : -1;
+        expected = 'colon';
+      } else if (byte === openBrace || byte === openBracket) {
+        if (closer !== noCloser && this.#outerClosers.push(closer) >= maxLevels) return null;
+        closer = byte === openBrace ? closeBrace : closeBracket;
+        expected = byte === openBrace ? 'name or }' : 'value or ]';
+        at++;
+      } else {
+        at = endOfJsonScalar(bytes, at);
+        expected = 'comma or end';
+      }
+      if (at < 0) return null;
+    }
+    if (at < bytes.length) {
+      this.#at = at;
+      this.#expected = expected;
+      this.#closer = closer;
+      return 'unfinished';
+    }
+    if (closer !== noCloser || expected !== 'comma or end') return null;
+    return this.#compact === null ? bytes : this.#copyRun(at).subarray(0, this.#compactBytes);
   }
-  if (byte === openBrace) return { end, expected: 'name or }', opens: closeBrace };
-  if (byte === openBracket) return { end, expected: 'value or ]', opens: closeBracket };
-  return scalar(endOfJsonScalar(bytes, at), 'comma or end');
-}
 
-function scalar(end: number, expected: Expected): Token | null {
-  return end < 0 ? null : { end, expected };
+  /** Copies the tokens up to `end` into the compact JSON, and returns its buffer. */
+  #copyRun(end: number): Uint8Array {
+    const bytes = this.#bytes;
+    const compact = (this.#compact ??= Buffer.allocUnsafe(bytes.length));
+    const start = this.#runStart;
+    const target = this.#compactBytes;
+    if (end - start >= shortBytes) compact.set(bytes.subarray(start, end), target);
+    else for (let i = 0; i < end - start; i++) compact[target + i] = bytes[start + i] as number;
+    this.#compactBytes += end - start;
+    return compact;
+  }
 }

@@ -1,11 +1,12 @@
 /**
  * Splits a stream of concatenated JSON objects. An incomplete object is buffered, up to a size limit.
  */
-import { isJsonSpace, JsonByte } from '@jackdaw/base';
+import { JsonByte, skipJsonSpace } from '@jackdaw/base';
 import { BodyBuffer, type RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
+import { findClosingQuote } from './closing-quote.ts';
 
-const { quote, backslash, openBrace, closeBrace } = JsonByte;
+const { quote, openBrace, closeBrace } = JsonByte;
 
 export class JsonStream {
   readonly #maxBytes: number;
@@ -13,6 +14,7 @@ export class JsonStream {
   readonly #kept: BodyBuffer;
   #depth = 0;
   #isInString = false;
+  /** True if the last chunk ended with the backslash of an escape. */
   #isEscaped = false;
 
   constructor(maxBytes: number, scope: Pick<RequestScope, 'reserve' | 'release'>) {
@@ -25,19 +27,17 @@ export class JsonStream {
    * unusable.
    */
   *push(chunk: Buffer): Generator<Buffer, void> {
-    let start = 0;
-    for (let at = 0; at < chunk.length; at++) {
-      const byte = chunk[at];
+    for (let start = 0; start < chunk.length;) {
       if (this.#depth === 0) {
-        if (isJsonSpace(byte)) continue;
-        if (byte !== openBrace) throw new RestError(restCodes.badRequest, 'each record must be a JSON object');
-        start = at;
-        this.#depth = 1;
-      } else if (this.#isEnd(byte)) {
-        yield this.#take(chunk.subarray(start, at + 1));
+        start = skipJsonSpace(chunk, start);
+        if (start === chunk.length) return;
+        if (chunk[start] !== openBrace) throw new RestError(restCodes.badRequest, 'each record must be a JSON object');
       }
+      const part = chunk.subarray(start, this.#scanObject(chunk, start));
+      if (this.#depth === 0) yield this.#take(part);
+      else this.#keep(part);
+      start += part.length;
     }
-    if (this.#depth > 0) this.#keep(chunk.subarray(start));
   }
 
   /** Throws when the stream has ended within an object. */
@@ -45,15 +45,24 @@ export class JsonStream {
     if (this.#depth > 0) throw new RestError(restCodes.badRequest, 'the request ends in the middle of a record');
   }
 
-  #isEnd(byte: number | undefined): boolean {
-    if (this.#isEscaped) this.#isEscaped = false;
-    else if (this.#isInString) {
-      if (byte === backslash) this.#isEscaped = true;
-      else if (byte === quote) this.#isInString = false;
-    } else if (byte === quote) this.#isInString = true;
-    else if (byte === openBrace) this.#depth++;
-    else if (byte === closeBrace) return --this.#depth === 0;
-    return false;
+  /** Returns the position after the current object, or the chunk's length if the object continues in the next chunk. */
+  #scanObject(chunk: Buffer, start: number): number {
+    const { length } = chunk;
+    let at = this.#isEscaped ? start + 1 : start;
+    for (; at < length; at++) {
+      if (this.#isInString) {
+        at = findClosingQuote(chunk, at, length);
+        if (at >= length) break;
+        this.#isInString = false;
+        continue;
+      }
+      const byte = chunk[at];
+      if (byte === quote) this.#isInString = true;
+      else if (byte === openBrace) this.#depth++;
+      else if (byte === closeBrace && --this.#depth === 0) break;
+    }
+    this.#isEscaped = at > length;
+    return Math.min(at + 1, length);
   }
 
   #take(last: Buffer): Buffer {

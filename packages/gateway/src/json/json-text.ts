@@ -4,19 +4,30 @@
 import { isUtf8 } from 'node:buffer';
 import type { Slices } from '@jackdaw/base';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import { compactSteps } from './json-check.ts';
+import type { MaybePromise } from '../maybe-promise.ts';
+import { JsonCompactor } from './json-check.ts';
 
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Removes whitespace, so that equal keys have equal bytes. Returns null if the value is not valid JSON. */
-export async function compactJson(value: Uint8Array, slices: Slices): Promise<Uint8Array | null> {
-  if (!isUtf8(value)) return null;
-  const steps = compactSteps(value);
+/**
+ * Removes whitespace, so that equal keys have equal bytes. Returns `value` itself if it has none, and null if it is not valid
+ * JSON.
+ */
+export function compactJson(value: Uint8Array, slices: Slices): MaybePromise<Uint8Array | null> {
+  return isUtf8(value) ? runSteps(new JsonCompactor(value), slices) : null;
+}
+
+function runSteps(compactor: JsonCompactor, slices: Slices): MaybePromise<Uint8Array | null> {
   for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-    if (slices.isOver) await new Promise<void>(slices.next);
+    const result = compactor.step();
+    if (result !== 'unfinished') return result;
+    if (slices.isOver) return resumeSteps(compactor, slices);
   }
+}
+
+async function resumeSteps(compactor: JsonCompactor, slices: Slices): Promise<Uint8Array | null> {
+  await new Promise<void>(slices.next);
+  return runSteps(compactor, slices);
 }
 
 /** Returns null if the bytes are not valid UTF-8. */

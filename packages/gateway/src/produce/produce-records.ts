@@ -8,8 +8,9 @@ import { encodeBatch } from '@jackdaw/protocol';
 import type { StoredSchema } from '@jackdaw/schemas';
 import type { RouteResponse, Call, Route } from '../http/call.ts';
 import { isPlainJson, mediaTypeOf, sentFormat } from '../http/media-types.ts';
-import { restProblemOf, restCodes, RestError, statusOf } from '../http/rest-error.ts';
+import { restCodes, RestError, statusOf } from '../http/rest-error.ts';
 import { textIn } from '../json/json-cursor.ts';
+import { andThen, type MaybePromise } from '../maybe-promise.ts';
 import { schemaTypes, type DataFormat, type PlainFormat } from '../records/data-formats.ts';
 import { plainWriter, schemaWriter, type DataWriter } from '../records/data-writer.ts';
 import { expectReadableSize } from '../records/record-decoder.ts';
@@ -17,13 +18,7 @@ import { unknownSchema } from '../records/schema-codecs.ts';
 import { noPartition, partitionIn, writablePartitions } from '../topics/find-topic.ts';
 import { sendCostOf } from './producers.ts';
 import { nameIn, recordRequestOf, wholeIn, type RecordRequest } from './record-request.ts';
-
-interface RecordResult {
-  readonly partition: number | null;
-  readonly offset: number | null;
-  readonly error_code: number | null;
-  readonly error: string | null;
-}
+import { RecordResult } from './record-result.ts';
 
 /** An upper bound of what a batch adds to the key and value of its only record. */
 const maxFramingBytes = 100;
@@ -42,22 +37,27 @@ async function produce(call: Call): Promise<RouteResponse> {
   const slices = new Slices('records sent over HTTP', call.host, { owner: call.scope.owner });
   const request = await recordRequestOf(body, slices, call.scope);
   const writers = await writersFor(call, format, request);
+  const topic = call.parameters['topic'] ?? '';
+  const maxMessageBytes = call.host.maxMessageBytes(topic);
   const encoded: ProducerRecord[] = [];
-  for (const record of request.records) {
-    if (slices.isOver) await new Promise<void>(slices.next);
+  const add = (key: Uint8Array | null, value: Uint8Array | null, target: number | null): MaybePromise<void> => {
+    expectReadableSize({ key, value, headers: [] });
+    const dataBytes = (key?.length ?? 0) + (value?.length ?? 0);
+    if (dataBytes + maxFramingBytes > maxMessageBytes) expectFitsTopic(call, { key, value }, encoded.length);
+    encoded.push(target === null ? { topic, key, value } : { topic, key, value, partition: target });
+    const cost = sendCostOf(dataBytes);
+    return call.scope.tryReserve(cost) ? undefined : call.scope.reserveSoon(cost);
+  };
+  await request.forEachRecord((record) => {
     const target = partition ?? record.partition;
     if (record.partition !== null && record.partition !== target) {
       throw new RestError(restCodes.invalidPayload, `a record has partition ${record.partition}, but the path names ${target}`);
     }
     if (target !== null && target >= count) throw noPartition(String(target), count);
-    const key = record.key === null ? null : await writers.key.write(record.key, slices);
-    const value = record.value === null ? null : await writers.value.write(record.value, slices);
-    expectReadableSize({ key, value, headers: [] });
-    expectFitsTopic(call, { key, value }, encoded.length);
-    const cost = sendCostOf((key?.length ?? 0) + (value?.length ?? 0));
-    if (!call.scope.tryReserve(cost)) await call.scope.reserveSoon(cost);
-    encoded.push({ topic: call.parameters['topic'] ?? '', key, value, ...(target !== null && { partition: target }) });
-  }
+    return andThen(writers.key.write(record.key, slices), (key) =>
+      andThen(writers.value.write(record.value, slices), (value) => add(key, value, target)),
+    );
+  });
   call.scope.tryReserveAhead(0);
   // Send only now that every record has been encoded, so that nothing is written unless all records are valid.
   return responseOf(await call.withClient((cluster) => send(call, cluster, { encoded, slices })), writers);
@@ -68,7 +68,7 @@ function expectFitsTopic({ host, parameters, may }: Call, { key, value }: Omit<R
   const topic = parameters['topic'] ?? '';
   const maxBytes = host.maxMessageBytes(topic);
   // A user who may not write gets the broker's denial instead.
-  if ((key?.length ?? 0) + (value?.length ?? 0) + maxFramingBytes <= maxBytes || !may('WRITE', topic)) return;
+  if (!may('WRITE', topic)) return;
   const batchBytes = encodeBatch({ records: [{ key, value, timestamp: 0 }] }, host.codecs).length;
   if (batchBytes <= maxBytes) return;
   const sizes = `records[${index}] takes ${batchBytes} bytes, but the topic's max.message.bytes is ${maxBytes}`;
@@ -76,27 +76,26 @@ function expectFitsTopic({ host, parameters, may }: Call, { key, value }: Omit<R
 }
 
 async function send(
-  { producers, may, host }: Call,
+  { producers, may, host, parameters }: Call,
   cluster: Cluster,
-  { encoded, slices }: { readonly encoded: readonly ProducerRecord[]; readonly slices: Slices },
+  { encoded, slices }: { readonly encoded: ProducerRecord[]; readonly slices: Slices },
 ): Promise<RecordResult[]> {
-  const results: Promise<RecordResult>[] = [];
-  for (const record of encoded) {
+  const producer = producers.producerFor(cluster, may, parameters['topic'] ?? '');
+  const results: RecordResult[] = [];
+  const { promise: allSettled, resolve } = Promise.withResolvers<RecordResult[]>();
+  let pending = encoded.length;
+  const onSettled = (unexpected?: Error): void => {
+    if (unexpected !== undefined) host.onError(unexpected);
+    if (--pending === 0) resolve(results);
+  };
+  // Empty the list, so that it does not keep the records alive while they wait for their acknowledgements.
+  for (const record of encoded.splice(0)) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    const sending = producers.send(cluster, may, record);
-    results.push(
-      sending.then(
-        ({ partition, offset }) => ({ partition, offset, error_code: null, error: null }),
-        (error: unknown) => {
-          const problem = restProblemOf(error);
-          if (problem === null) host.onError(error);
-          const { code, message } = problem ?? { code: restCodes.kafka, message: "internal error; see the broker's log" };
-          return { partition: null, offset: null, error_code: code, error: message };
-        },
-      ),
-    );
+    const result = new RecordResult(onSettled);
+    results.push(result);
+    producer.dispatch(record, result);
   }
-  return Promise.all(results);
+  return allSettled;
 }
 
 /**
@@ -150,7 +149,7 @@ async function writerFor(
   }
   if (text !== undefined) return writerOf(await schemas.withText({ subject, type, text: textIn(text) }));
   // A null key or value needs no schema.
-  if (request.records.every((record) => record[part] === null)) return plainWriter('binary');
+  if (!request.hasData[part]) return plainWriter('binary');
   const code = part === 'key' ? restCodes.keySchemaMissing : restCodes.valueSchemaMissing;
   throw new RestError(
     code,

@@ -7,20 +7,21 @@
  * A request with a Content-Length is not interactive, so its status waits for the first record that is written. If there is none,
  * the first error becomes the status.
  */
-import { Slices } from '@jackdaw/base';
-import type { Cluster } from '@jackdaw/client';
+import { asError, Slices } from '@jackdaw/base';
 import { chunksOf, expectIdentityEncoding } from '@jackdaw/http';
 import { expectTopicAcl } from '../http/authorization.ts';
 import { responseSent, type Call, type Route } from '../http/call.ts';
 import { expectJson, plainJson } from '../http/media-types.ts';
-import { restProblemOf, restCodes, RestError } from '../http/rest-error.ts';
+import { restCodes, RestError } from '../http/rest-error.ts';
 import { JsonStream } from '../json/json-stream.ts';
 import { noPartition, writablePartitions } from '../topics/find-topic.ts';
 import { expectCluster } from '../v3/resources.ts';
 import { maxRecordBytes } from '../records/record-decoder.ts';
 import { OrderedResponses } from './ordered-responses.ts';
 import { sendCostOf } from './producers.ts';
-import { streamedRecordOf, type StreamedData, type StreamedRecord } from './streamed-record.ts';
+import { ResponseTexts, StreamedResponse } from './streamed-response.ts';
+import type { StreamContext } from './stream-schemas.ts';
+import { producerRecordOf, streamedRecordOf, type StreamedRecord } from './streamed-record.ts';
 
 /** The estimated object overhead of one header. */
 const headerOverheadBytes = 200;
@@ -47,13 +48,23 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
   if (coding === undefined && Number(length ?? 0) === 0) throw noRecords();
   const count = await writablePartitions(call);
   const responses = new OrderedResponses(scope);
+  const texts = new ResponseTexts(host, topic);
+  const addError = (error: unknown, reservedBytes = 0): void => {
+    const text = texts.ofError(error);
+    responses.add({ reservedBytes, isComplete: true, toText: () => text });
+  };
+  const addResponse = (record: StreamedRecord, reservedBytes: number): StreamedResponse => {
+    const pending = new StreamedResponse(record, reservedBytes, texts, responses);
+    responses.add(pending);
+    return pending;
+  };
   /** The errors of the records before the response has begun. */
   const heldErrors: unknown[] = [];
   const begin = (): void => {
     response.writeHead(200, { 'content-type': plainJson, 'cache-control': 'no-store' });
     response.flushHeaders();
     scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
-    for (const error of heldErrors.splice(0)) responses.add(Promise.resolve(errorText(call, error)), 0);
+    for (const error of heldErrors.splice(0)) addError(error);
   };
   // Send a stream's response headers at once, because some clients wait for them before sending records. If the user lacks WRITE,
   // hold them back, so that the broker's denial of the first record sets the HTTP status.
@@ -62,31 +73,31 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
   await withClient(async (cluster) => {
     const stream = new JsonStream(maxRecordBytes, scope);
     const slices = new Slices('records of a stream over HTTP', host, { owner: call.scope.owner });
+    const context = { topic, schemas: call.schemas, slices, count, responses };
     let isEmpty = true;
     try {
       for await (const chunk of chunksOf(scope)) {
         call.schemas.onRecordsReceived();
+        const producer = call.producers.producerFor(cluster, may, topic);
         for (const bytes of stream.push(chunk)) {
           if (slices.isOver) await new Promise<void>(slices.next);
           // Records are sent one after another, so that they keep their order.
-          const sent = await send(call, cluster, { bytes, count, slices, responses });
+          const { record, reservedBytes } = await prepare(call, bytes, context);
           isEmpty = false;
           if (!response.headersSent) {
             try {
-              await sent.response;
+              if (record instanceof Error) throw record;
+              const delivery = await producer.send(producerRecordOf(topic, record));
+              begin();
+              addResponse(record, reservedBytes).resolve(delivery);
             } catch (error) {
               if (!mayWrite) throw error;
-              scope.release(sent.reservedBytes);
+              scope.release(reservedBytes);
               if (heldErrors.push(error) >= maxHeldErrors) begin();
-              continue;
             }
-            begin();
-          }
-          responses.add(
-            sent.response.catch((error: unknown) => errorText(call, error)),
-            sent.reservedBytes,
-          );
-          await responses.whenRoom();
+          } else if (record instanceof Error) addError(record, reservedBytes);
+          else producer.dispatch(producerRecordOf(topic, record), addResponse(record, reservedBytes));
+          if (!responses.hasRoom) await responses.whenRoom();
         }
       }
       stream.expectEnd();
@@ -94,7 +105,7 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
       if (heldErrors.length > 0) throw heldErrors[0];
     } catch (error) {
       if (!response.headersSent) throw error;
-      responses.add(Promise.resolve(errorText(call, error)), 0);
+      addError(error);
     }
     await responses.whenWritten();
   });
@@ -105,75 +116,33 @@ function noRecords(): RestError {
   return new RestError(restCodes.invalidPayload, 'Payload error. Request body is empty. Data is required.');
 }
 
-interface Sent {
-  /** The record's response text. The promise may reject. */
-  readonly response: Promise<string>;
-  readonly reservedBytes: number;
-}
-
-interface NextRecord {
-  readonly bytes: Buffer;
+interface RecordContext extends StreamContext {
   /** The topic's partition count. */
   readonly count: number;
-  readonly slices: Slices;
   readonly responses: OrderedResponses;
 }
 
-/** Resolves once the record has been passed to the producer or rejected. Throws if the stream cannot continue. */
-async function send(call: Call, cluster: Cluster, { bytes, count, slices, responses }: NextRecord): Promise<Sent> {
-  let reservedBytes = sendCostOf(bytes.length);
-  await responses.reserve(reservedBytes);
+interface PreparedRecord {
+  /** An error if the record is invalid. */
+  readonly record: StreamedRecord | Error;
+  readonly reservedBytes: number;
+}
+
+/** Parses a record, and reserves its memory. Throws if the stream cannot continue. */
+async function prepare({ scope, signal }: Call, bytes: Buffer, context: RecordContext): Promise<PreparedRecord> {
+  const { count, responses } = context;
+  const reservedBytes = sendCostOf(bytes.length);
+  if (!scope.tryReserve(reservedBytes)) await responses.reserveSoon(reservedBytes);
   try {
-    const record = await streamedRecordOf(bytes, {
-      topic: call.parameters['topic'] ?? '',
-      schemas: call.schemas,
-      slices,
-    });
+    const record = await streamedRecordOf(bytes, context);
     const { partition } = record;
     if (partition !== null && partition >= count) throw noPartition(String(partition), count);
     const encodedBytes = (record.key?.bytes?.length ?? 0) + (record.value?.bytes?.length ?? 0);
     const growth = Math.max(0, encodedBytes - bytes.length) + record.headers.length * headerOverheadBytes;
-    await responses.reserve(growth);
-    reservedBytes += growth;
-    return { response: produce(call, cluster, record), reservedBytes };
+    if (!scope.tryReserve(growth)) await responses.reserveSoon(growth);
+    return { record, reservedBytes: reservedBytes + growth };
   } catch (error) {
-    call.signal.throwIfAborted();
-    return { response: Promise.reject(error instanceof Error ? error : new Error(String(error))), reservedBytes };
+    signal.throwIfAborted();
+    return { record: asError(error), reservedBytes };
   }
-}
-
-async function produce({ producers, may, host, parameters }: Call, cluster: Cluster, record: StreamedRecord): Promise<string> {
-  const { partition, key, value, headers, timestamp } = record;
-  const written = await producers.send(cluster, may, {
-    topic: parameters['topic'] ?? '',
-    key: key?.bytes ?? null,
-    value: value?.bytes ?? null,
-    headers,
-    ...(partition !== null && { partition }),
-    ...(timestamp !== null && { timestamp }),
-  });
-  const response = {
-    error_code: 200,
-    cluster_id: host.clusterId(),
-    topic_name: written.topic,
-    partition_id: written.partition,
-    offset: written.offset,
-    timestamp: new Date(written.timestamp).toISOString(),
-    ...(key !== null && { key: described(key) }),
-    ...(value !== null && { value: described(value) }),
-  };
-  return `${JSON.stringify(response)}\r\n`;
-}
-
-function described({ type, subject, schemaId, schemaVersion, bytes }: StreamedData): object {
-  const schema =
-    schemaId === null ? {} : { schema_id: schemaId, ...(subject !== null && { subject, schema_version: schemaVersion }) };
-  return { type, ...schema, size: bytes?.length ?? 0 };
-}
-
-function errorText({ host }: Call, error: unknown): string {
-  const problem = restProblemOf(error);
-  if (problem === null) host.onError(error);
-  const { code, message } = problem ?? { code: 500, message: "internal error; see the broker's log" };
-  return `${JSON.stringify({ error_code: code, message })}\r\n`;
 }

@@ -2,14 +2,19 @@
  * Parses the body of a v2 produce request: `{"records": [{"key": …, "value": …, "partition": 0}]}`.
  */
 import { limitTable, type Slices } from '@jackdaw/base';
+import type { RecordPart } from '@jackdaw/client';
 import { expectNoMisuse, type RequestScope } from '@jackdaw/http';
 import { maxNameLength } from '@jackdaw/protocol';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { JsonCursor, textIn } from '../json/json-cursor.ts';
+import type { MaybePromise } from '../maybe-promise.ts';
 import { sendCostOf } from './producers.ts';
 
 export interface RecordRequest {
-  readonly records: readonly RequestedRecord[];
+  /** Parses the records again, and passes each to `onRecord`. Keeping them all would take more memory and time. */
+  readonly forEachRecord: (onRecord: OnRecord) => Promise<unknown>;
+  /** Whether any record has a key, and a value, that is not null. */
+  readonly hasData: Readonly<Record<RecordPart, boolean>>;
   /** Fields such as `value_schema_id`, by name. */
   readonly schemas: ReadonlyMap<string, Buffer>;
 }
@@ -21,13 +26,15 @@ export interface RequestedRecord {
   readonly partition: number | null;
 }
 
-/** The estimated overhead of a parsed record, which holds views into the body. */
-const parsedRecordBytes = 256;
+type OnRecord = (record: RequestedRecord) => MaybePromise<void>;
+
+/** The estimated memory for a record's part of the response. */
+const resultBytes = 256;
 const schemaFields = new Set(['key', 'value'].flatMap((part) => [`${part}_schema`, `${part}_schema_id`, `${part}_message_name`]));
 const bodyFields = ['records', ...schemaFields];
 
 /**
- * Parses the body. It first waits until it can reserve all the memory that the records will need until the brokers acknowledge
+ * Checks the body's structure, and then waits until it can reserve all the memory that the records will need until the brokers acknowledge
  * them.
  */
 export async function recordRequestOf(
@@ -35,10 +42,13 @@ export async function recordRequestOf(
   slices: Slices,
   scope: Pick<RequestScope, 'maxStepBytes' | 'admitStep' | 'reserve'>,
 ): Promise<RecordRequest> {
-  const recordCost = sendCostOf(parsedRecordBytes);
+  const recordCost = sendCostOf(resultBytes);
   const maxRecords = Math.max(1, Math.floor((scope.maxStepBytes - bytes.length) / recordCost));
   let count = 0;
-  const schemas = await readBodyFields(bytes, slices, () => {
+  const hasData = { key: false, value: false };
+  const schemas = await readBodyFields(bytes, slices, ({ key, value }) => {
+    hasData.key ||= key !== null;
+    hasData.value ||= value !== null;
     if (++count <= maxRecords) return;
     const remedy = `split it, or raise ${limitTable.apiMemory.key}`;
     throw new RestError(restCodes.tooLarge, `a request of this size may have at most ${maxRecords} records; ${remedy}`);
@@ -47,18 +57,12 @@ export async function recordRequestOf(
     throw new RestError(restCodes.invalidPayload, 'Payload error. records is missing or empty; send {"records":[{"value":…}]}');
   }
   await scope.admitStep(bytes.length + count * recordCost);
-  scope.reserve(count * parsedRecordBytes);
-  const records: RequestedRecord[] = [];
-  await readBodyFields(bytes, slices, (record) => records.push(record));
-  return { records, schemas };
+  scope.reserve(count * resultBytes);
+  return { forEachRecord: (onRecord) => readBodyFields(bytes, slices, onRecord), hasData, schemas };
 }
 
 /** Passes each record to `onRecord`, and returns the schema fields. */
-async function readBodyFields(
-  bytes: Buffer,
-  slices: Slices,
-  onRecord: (record: RequestedRecord) => void,
-): Promise<RecordRequest['schemas']> {
+async function readBodyFields(bytes: Buffer, slices: Slices, onRecord: OnRecord): Promise<RecordRequest['schemas']> {
   const cursor = new JsonCursor(bytes);
   const schemas = new Map<string, Buffer>();
   const given = new Map<string, unknown>();
@@ -68,7 +72,8 @@ async function readBodyFields(
     if (name === 'records') {
       for (const _record of cursor.elements('records')) {
         if (slices.isOver) await new Promise<void>(slices.next);
-        onRecord(recordAt(cursor));
+        const handling = onRecord(recordAt(cursor));
+        if (handling instanceof Promise) await handling;
       }
     } else if (schemaFields.has(name)) {
       const value = cursor.value();
@@ -81,7 +86,8 @@ async function readBodyFields(
 }
 
 function recordAt(cursor: JsonCursor): RequestedRecord {
-  let [key, value]: (Buffer | null)[] = [null, null];
+  let key: Buffer | null = null;
+  let value: Buffer | null = null;
   let partition: number | null = null;
   for (const name of cursor.members('a record')) {
     if (name === 'key') key = cursor.takesNull() ? null : cursor.value();
@@ -90,7 +96,7 @@ function recordAt(cursor: JsonCursor): RequestedRecord {
     // Reject unknown fields. If a misspelled `value` were ignored, the record would be written as a tombstone.
     else throw new RestError(restCodes.invalidPayload, `unknown record field ${shownName(name)}; use key, value and partition`);
   }
-  return { key: key ?? null, value: value ?? null, partition };
+  return { key, value, partition };
 }
 
 /**
@@ -98,7 +104,7 @@ function recordAt(cursor: JsonCursor): RequestedRecord {
  * use.
  */
 export function isUnset(value: Buffer): boolean {
-  return ['null', '""', '0', 'false', '{}', '[]'].includes(value.toString('latin1', 0, 6));
+  return value.length <= 'false'.length && ['null', '""', '0', 'false', '{}', '[]'].includes(value.toString('latin1'));
 }
 
 /** Accepts a number in quotes too, as the REST Proxy does. */

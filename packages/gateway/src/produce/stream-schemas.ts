@@ -6,6 +6,7 @@ import type { RecordPart } from '@jackdaw/client';
 import { parseSubject, type SchemaType, type StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { textIn } from '../json/json-cursor.ts';
+import type { MaybePromise } from '../maybe-promise.ts';
 import type { PlainFormat } from '../records/data-formats.ts';
 import { plainWriter, schemaWriter, type DataWriter } from '../records/data-writer.ts';
 import { unknownSchema, type SchemaCodecs } from '../records/schema-codecs.ts';
@@ -18,13 +19,12 @@ export interface StreamContext {
 }
 
 export interface StreamWriter {
-  /** The format's name in the API. */
-  readonly type: string;
-  readonly subject: string | null;
+  /** The JSON members that describe the format and the schema in a record's response. */
+  readonly description: string;
   readonly writer: DataWriter;
 }
 
-/** The raw JSON of the fields of a key or value, other than `data` and those that are empty. */
+/** The raw JSON of the fields of a key or value, other than `data`, `type` and those that are empty. */
 type DataFields = ReadonlyMap<string, Buffer>;
 
 interface FoundSchema {
@@ -34,12 +34,12 @@ interface FoundSchema {
 }
 
 const schemaFields = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema', 'message_name'];
-export const dataFields: ReadonlySet<string> = new Set(['type', ...schemaFields]);
+export const schemaFieldNames: ReadonlySet<string> = new Set(schemaFields);
 
-const plain: ReadonlyMap<string, DataWriter> = new Map(
+const plain: ReadonlyMap<string, StreamWriter> = new Map(
   (Object.entries({ BINARY: 'binary', JSON: 'json', STRING: 'text' }) as [string, PlainFormat][]).map(([type, format]) => [
     type,
-    plainWriter(format),
+    { description: describe(type, null, null), writer: plainWriter(format) },
   ]),
 );
 /** Types with a schema, by their names in the API. */
@@ -50,15 +50,25 @@ const withSchema: ReadonlyMap<string, SchemaType> = new Map<string, SchemaType>(
 ]);
 const strategies = ['TOPIC_NAME', 'RECORD_NAME', 'TOPIC_RECORD_NAME'] as const;
 
-/** Creates the writer for a key or value. */
-export async function streamWriter(fields: DataFields, part: RecordPart, context: StreamContext): Promise<StreamWriter> {
-  const requestedType = optionalName(fields, 'type');
-  const simple = plain.get(requestedType ?? '');
-  if (simple !== undefined && requestedType !== null) {
-    const unused = schemaFields.find((name) => fields.has(name));
-    if (unused !== undefined) throw badRequest(`${part} has the type ${requestedType}, which has no schema; remove ${unused}`);
-    return { type: requestedType, subject: null, writer: simple };
-  }
+/** Returns the writer for a key or value. */
+export function streamWriter(
+  type: string | null,
+  fields: DataFields,
+  part: RecordPart,
+  context: StreamContext,
+): MaybePromise<StreamWriter> {
+  const writer = plain.get(type ?? '');
+  if (writer === undefined) return writerWithSchema(type, fields, part, context);
+  if (fields.size === 0) return writer;
+  throw badRequest(`${part} has the type ${type}, which has no schema; remove ${schemaFields.find((name) => fields.has(name))}`);
+}
+
+async function writerWithSchema(
+  requestedType: string | null,
+  fields: DataFields,
+  part: RecordPart,
+  context: StreamContext,
+): Promise<StreamWriter> {
   const schemaType = withSchema.get(requestedType ?? 'AVRO');
   if (schemaType === undefined) {
     const types = [...plain.keys(), ...withSchema.keys()].join(', ');
@@ -74,7 +84,12 @@ export async function streamWriter(fields: DataFields, part: RecordPart, context
   if (requestedType !== null && requestedType !== type) {
     throw new RestError(restCodes.invalidSchema, `Invalid schema: schema ${schema.id} has type ${type}, not ${requestedType}`);
   }
-  return { type, subject, writer: schemaWriter(withMessage(schema, fields), context.schemas) };
+  return { description: describe(type, schema, subject), writer: schemaWriter(withMessage(schema, fields), context.schemas) };
+}
+
+function describe(type: string, schema: StoredSchema | null, subject: string | null): string {
+  const version = subject === null ? {} : { subject, schema_version: schema?.version ?? null };
+  return JSON.stringify({ type, schema_id: schema?.id, ...version }).slice(1, -1);
 }
 
 interface SchemaQuery extends StreamContext {

@@ -2,14 +2,16 @@
  * Parses a v3 record: `{"key": {"type": "STRING", "data": "a"}, "value": {"type": "JSON", "data": …}}`.
  */
 import type { Slices } from '@jackdaw/base';
+import type { ProducerRecord } from '@jackdaw/client';
 import { checkNoSchemaHeader } from '@jackdaw/schemas';
 import { JsonCursor, textIn } from '../json/json-cursor.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';
 import { timeOf, validTimes } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
+import { andThen, type MaybePromise } from '../maybe-promise.ts';
 import { expectReadableSize, maxRecordHeaders } from '../records/record-decoder.ts';
-import { isUnset, shownName, wholeIn } from './record-request.ts';
-import { dataFields, streamWriter, type StreamContext } from './stream-schemas.ts';
+import { isUnset, nameIn, shownName, wholeIn } from './record-request.ts';
+import { schemaFieldNames, streamWriter, type StreamContext, type StreamWriter } from './stream-schemas.ts';
 
 export interface StreamedRecord {
   readonly partition: number | null;
@@ -21,59 +23,66 @@ export interface StreamedRecord {
 }
 
 export interface StreamedData {
-  /** The format's name in the API. */
-  readonly type: string;
-  /** The schema's subject. Null if the schema was looked up by id, or there is none. */
-  readonly subject: string | null;
-  readonly schemaId: number | null;
-  /** The schema's version in `subject`. */
-  readonly schemaVersion: number | null;
+  readonly format: StreamWriter;
   readonly bytes: Uint8Array | null;
 }
 
+type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
+
+const noHeaders: StreamedRecord['headers'] = [];
+const noFields: ReadonlyMap<string, Buffer> = new Map();
+
 export async function streamedRecordOf(bytes: Buffer, context: StreamContext): Promise<StreamedRecord> {
   const cursor = new JsonCursor(bytes);
-  let record: StreamedRecord = { partition: null, key: null, value: null, headers: [], timestamp: null };
+  const record: Writable<StreamedRecord> = { partition: null, key: null, value: null, headers: noHeaders, timestamp: null };
   for (const name of cursor.members('a record')) {
     if (context.slices.isOver) await new Promise<void>(context.slices.next);
     if (cursor.takesNull()) continue;
-    if (name === 'partition_id') record = { ...record, partition: wholeIn(cursor.value(), name) };
-    else if (name === 'key') record = { ...record, key: await dataAt(cursor, name, context) };
-    else if (name === 'value') record = { ...record, value: await dataAt(cursor, name, context) };
-    else if (name === 'headers') record = { ...record, headers: await headersAt(cursor, context.slices) };
-    else if (name === 'timestamp') record = { ...record, timestamp: timeIn(cursor.value()) };
+    if (name === 'key' || name === 'value') {
+      const data = dataAt(cursor, name, context);
+      record[name] = data instanceof Promise ? await data : data;
+    } else if (name === 'partition_id') record.partition = wholeIn(cursor.value(), name);
+    else if (name === 'headers') record.headers = await headersAt(cursor, context.slices);
+    else if (name === 'timestamp') record.timestamp = timeIn(cursor.value());
     else throw new RestError(restCodes.badRequest, `Unrecognized field: ${shownName(name)}`);
   }
-  for (const part of ['key', 'value'] as const) {
-    const data = record[part];
-    const problem =
-      data === null || data.schemaId === null || data.bytes === null ? null : checkNoSchemaHeader(record.headers, part);
-    if (problem !== null) throw new RestError(restCodes.badRequest, problem);
-  }
+  if (record.headers.length > 0) expectNoSchemaHeaders(record);
   expectReadableSize({ key: record.key?.bytes ?? null, value: record.value?.bytes ?? null, headers: record.headers });
   return record;
 }
 
-async function dataAt(cursor: JsonCursor, part: 'key' | 'value', context: StreamContext): Promise<StreamedData> {
-  const named = new Map<string, Buffer>();
-  let data: Buffer | null = null;
-  for (const name of cursor.members(part)) {
-    if (name === 'data') data = cursor.value();
-    else if (!dataFields.has(name)) {
-      throw new RestError(restCodes.badRequest, `Unrecognized field: ${shownName(name)} of ${part}`);
-    } else {
-      const value = cursor.value();
-      if (!isUnset(value)) named.set(name, value);
-    }
+export function producerRecordOf(topic: string, { partition, key, value, headers, timestamp }: StreamedRecord): ProducerRecord {
+  const record: Writable<ProducerRecord> = { topic, key: key?.bytes ?? null, value: value?.bytes ?? null, headers };
+  if (partition !== null) record.partition = partition;
+  if (timestamp !== null) record.timestamp = timestamp;
+  return record;
+}
+
+function expectNoSchemaHeaders(record: StreamedRecord): void {
+  for (const part of ['key', 'value'] as const) {
+    const data = record[part];
+    const hasSchema = data !== null && data.format.writer.schema !== null && data.bytes !== null;
+    const problem = hasSchema ? checkNoSchemaHeader(record.headers, part) : null;
+    if (problem !== null) throw new RestError(restCodes.badRequest, problem);
   }
-  const { type, subject, writer } = await streamWriter(named, part, context);
-  return {
-    type,
-    subject,
-    schemaId: writer.schema?.id ?? null,
-    schemaVersion: writer.schema?.version ?? null,
-    bytes: data === null ? null : await writer.write(data, context.slices),
-  };
+}
+
+function dataAt(cursor: JsonCursor, part: 'key' | 'value', context: StreamContext): MaybePromise<StreamedData> {
+  let data: Buffer | null = null;
+  let type: Buffer | null = null;
+  let schemaFields: Map<string, Buffer> | undefined;
+  for (const name of cursor.members(part)) {
+    if (name !== 'data' && name !== 'type' && !schemaFieldNames.has(name)) {
+      throw new RestError(restCodes.badRequest, `Unrecognized field: ${shownName(name)} of ${part}`);
+    }
+    const value = cursor.value();
+    if (name === 'data') data = value;
+    else if (isUnset(value)) continue;
+    else if (name === 'type') type = value;
+    else (schemaFields ??= new Map()).set(name, value);
+  }
+  const found = streamWriter(type === null ? null : nameIn(type, 'type'), schemaFields ?? noFields, part, context);
+  return andThen(found, (format) => andThen(format.writer.write(data, context.slices), (bytes) => ({ format, bytes })));
 }
 
 async function headersAt(cursor: JsonCursor, slices: Slices): Promise<StreamedRecord['headers']> {

@@ -8,8 +8,9 @@ import { errorMessageOf, Slices } from '@jackdaw/base';
 import { bytesData, jobIdOf, jobPolicyOf, releaseSettingsOf } from '@jackdaw/client';
 import type { Cluster, ConsumedRecord, LockUpdate } from '@jackdaw/client';
 import { ApiError } from '@jackdaw/http';
-import { dataText, type ShownFormats } from '../events/event-text.ts';
+import { writeKeyAndValue, type ShownFormats } from '../events/event-text.ts';
 import type { Call, RouteResponse } from '../http/call.ts';
+import { JsonOutput } from '../json/json-output.ts';
 import type { DataFormat } from '../records/data-formats.ts';
 import { changeLocks } from './job-locks.ts';
 import type { AcquiredJobs, AcquiredOffset } from './job-source.ts';
@@ -141,9 +142,10 @@ class JobWriter {
       timestamp,
       headers: Object.fromEntries(headers.map(({ key, value }) => [key, bytesData(value)])),
     });
-    const key = await dataText('key', record, { format: shown.key, shown });
-    const value = await dataText('value', record, { format: shown.value, shown });
-    const row = `${fields.slice(0, -1)},${key},${value}}`;
+    const output = new JsonOutput();
+    output.write(fields.slice(0, -1));
+    await writeKeyAndValue(output, record, shown);
+    const row = output.toBytes(output.sizeBytes, '}').toString();
     this.#call.scope.reserve(Buffer.byteLength(row));
     this.#length += row.length;
     this.rows.push(row);

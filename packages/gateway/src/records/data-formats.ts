@@ -6,14 +6,15 @@ import {
   foreignSchemaText,
   schemaFrameOf,
   withIdPrefix,
-  type FramedRecord,
+  type ConsumedRecord,
   type RecordPart,
   type SchemaFrame,
 } from '@jackdaw/client';
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import { base64Of, bufferOf, compactJson, utf8Text } from '../json/json-text.ts';
-import { textOf } from './data-conversion.ts';
+import type { Json } from '../json/json-output.ts';
+import { base64Of, compactJson, utf8Text } from '../json/json-text.ts';
+import { andThen, type MaybePromise } from '../maybe-promise.ts';
 import { maxDataBytes, maxRecordBytes, maxRecordHeaders, tooLargeData } from './record-decoder.ts';
 import type { SchemaCodecs } from './schema-codecs.ts';
 
@@ -31,10 +32,8 @@ export const schemaTypes: ReadonlyMap<DataFormat, SchemaType> = new Map<DataForm
 ]);
 
 export interface DataSource {
-  /** Describes a key or value in error messages, such as "the value of orders-0 at offset 12". */
-  readonly what: string;
-  /** Describes a record in error messages, such as "the record of orders-0 at offset 12". */
-  readonly record: string;
+  /** Names a record or one of its parts in an error message, such as "the value of orders-0 at offset 12". */
+  readonly describe: (record: ConsumedRecord, part: RecordPart | 'record') => string;
   readonly slices: Slices;
   readonly schemas: SchemaCodecs;
   /** Confluent's routes decode with any schema that has the record's id, and return Avro's JSON encoding. */
@@ -44,43 +43,45 @@ export interface DataSource {
 }
 
 /** Returns the data as compact JSON, or throws if it is not in the given format. `json` also accepts data with a schema. */
-export async function decodeData(
-  format: DataFormat,
-  record: FramedRecord,
-  part: RecordPart,
-  source: DataSource,
-): Promise<string> {
+export function decodeData(format: DataFormat, record: ConsumedRecord, part: RecordPart, source: DataSource): MaybePromise<Json> {
   const bytes = record[part];
-  const { what, slices } = source;
+  const { describe, slices } = source;
   if (bytes === null) return 'null';
   if (bytes === tooLargeData) {
     const limits = `${maxDataBytes} bytes of key or value, ${maxRecordBytes} bytes in total or ${maxRecordHeaders} headers`;
-    throw new RestError(restCodes.jsonConversion, `${source.record} has more than ${limits}; read it with a Kafka client`);
+    const problem = `${describe(record, 'record')} has more than ${limits}`;
+    throw new RestError(restCodes.jsonConversion, `${problem}; read it with a Kafka client`);
   }
   if (format === 'binary') return `"${base64Of(bytes)}"`;
   if (format === 'text') {
     const text = utf8Text(bytes);
     if (text !== null) return JSON.stringify(text);
-    throw otherFormat(what, 'not UTF-8 text');
+    throw otherFormat(describe(record, part), 'not UTF-8 text');
   }
   const frame = schemaFrameOf(record, part);
-  if (frame !== null) return dataWithSchema(frame, source);
-  const json = format === 'json' ? await compactJson(bytes, slices) : null;
-  if (json !== null) return bufferOf(json).toString();
-  throw otherFormat(what, format === 'json' ? 'not JSON' : 'data without a schema');
+  if (frame !== null) return dataWithSchema(frame, describe(record, part), source);
+  if (format !== 'json') throw otherFormat(describe(record, part), 'data without a schema');
+  return andThen(compactJson(bytes, slices), (json) => {
+    if (json !== null) return json;
+    throw otherFormat(describe(record, part), 'not JSON');
+  });
 }
 
-async function dataWithSchema(frame: SchemaFrame, source: DataSource): Promise<string> {
-  const { what, schemas, onViolation } = source;
-  const schema = await schemaOf(frame, source);
+async function dataWithSchema(frame: SchemaFrame, what: string, source: DataSource): Promise<Json> {
+  const { schemas, onViolation } = source;
+  const schema = await schemaOf(frame, what, source);
   if (schema === null) throw otherFormat(what, `data with the unregistered schema id ${frame.schema}`);
   const toError = (problem: string): RestError => otherFormat(what, `not valid for its schema ${frame.schema} (${problem})`);
   const { bytes, violation } = await schemas.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) }, toError);
   if (violation !== undefined) onViolation?.(violation);
-  return textOf(bytes);
+  return bytes;
 }
 
-async function schemaOf(frame: SchemaFrame, { what, schemas, isConfluentRoute }: DataSource): Promise<StoredSchema | null> {
+async function schemaOf(
+  frame: SchemaFrame,
+  what: string,
+  { schemas, isConfluentRoute }: DataSource,
+): Promise<StoredSchema | null> {
   if (isConfluentRoute) {
     const schema = await schemas.withId(frame.schema, `${frame.topic}-${frame.part}`);
     return schema === null ? null : { ...schema, usesAvroJsonEncoding: true };

@@ -6,28 +6,33 @@ import type { StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { textIn } from '../json/json-cursor.ts';
 import { bytesOfBase64, compactJson } from '../json/json-text.ts';
+import { andThen, type MaybePromise } from '../maybe-promise.ts';
 import type { PlainFormat } from './data-formats.ts';
 import type { SchemaCodecs } from './schema-codecs.ts';
 
 export interface DataWriter {
   /** Null if the data has no schema. */
   readonly schema: StoredSchema | null;
-  /** `value` is the JSON text from the request. A JSON null becomes Kafka's null. */
-  write(value: Buffer, slices: Slices): Promise<Uint8Array | null>;
+  /** `value` is the JSON text from the request. A missing value or a JSON null becomes Kafka's null. */
+  write(value: Buffer | null, slices: Slices): MaybePromise<Uint8Array | null>;
 }
 
 export function plainWriter(format: PlainFormat): DataWriter {
-  return { schema: null, write: async (value, slices) => (isNull(value) ? null : plainBytes(format, value, slices)) };
+  return { schema: null, write: (value, slices) => (value === null || isNull(value) ? null : plainBytes(format, value, slices)) };
 }
 
-async function plainBytes(format: PlainFormat, value: Buffer, slices: Slices): Promise<Uint8Array> {
+function plainBytes(format: PlainFormat, value: Buffer, slices: Slices): MaybePromise<Uint8Array> {
   if (format !== 'json') {
     const text = textIn(value);
     return format === 'text' ? Buffer.from(text) : bytesOfBase64(text);
   }
-  const compact = await compactJson(value, slices);
-  if (compact !== null) return compact;
-  throw new RestError(restCodes.badRequest, `invalid JSON: ${value.toString('utf8', 0, 60)}`);
+  return andThen(compactJson(value, slices), (compact) => jsonToWrite(compact, value));
+}
+
+function jsonToWrite(compact: Uint8Array | null, value: Buffer): Uint8Array {
+  if (compact === null) throw new RestError(restCodes.badRequest, `invalid JSON: ${value.toString('utf8', 0, 60)}`);
+  // A view would keep the request's whole chunk in memory until the record is acknowledged.
+  return compact === value ? Buffer.from(value) : compact;
 }
 
 /** Only Confluent's routes write with a schema, so Avro data is in Avro's JSON encoding. */
@@ -37,11 +42,13 @@ export function schemaWriter(stored: StoredSchema, schemas: SchemaCodecs): DataW
     new RestError(restCodes.jsonConversion, `Conversion of JSON to Object failed: ${problem}`);
   return {
     schema,
-    write: async (value) =>
-      isNull(value) ? null : (await schemas.convert({ schema, to: 'write', bytes: value }, toError)).bytes,
+    write: (value) =>
+      value === null || isNull(value)
+        ? null
+        : schemas.convert({ schema, to: 'write', bytes: value }, toError).then(({ bytes }) => bytes),
   };
 }
 
 function isNull(value: Buffer): boolean {
-  return value.length === 4 && value.toString('latin1') === 'null';
+  return value.length === 4 && value[0] === 0x6e && value.toString('latin1') === 'null';
 }

@@ -127,7 +127,7 @@ export class PrefetchBuffer {
   /** Accounts for the result of a poll. An empty result means that the consumer holds no more records. */
   onDelivered(records: readonly RecordPosition[]): void {
     if (records.length === 0) this.clear();
-    for (const record of records) if (this.#held.get(keyOf(record))?.lastOffset === record.offset) this.discard(record);
+    for (const last of lastPositions(records)) if (this.#held.get(keyOf(last))?.lastOffset === last.offset) this.discard(last);
   }
 
   /** Releases a partition's memory after the consumer has dropped its records. */
@@ -201,6 +201,17 @@ const prefetchFull = 'PREFETCH_MEMORY_FULL';
 
 export function isPrefetchFull(error: unknown): boolean {
   return error instanceof ApiError && (error.code === prefetchFull || error.code === largeBatchBusy);
+}
+
+/** Returns the position of the last record in each run of records from one partition. */
+export function lastPositions(records: readonly RecordPosition[]): RecordPosition[] {
+  return records
+    .filter((record, i) => !isSamePartition(record, records[i + 1]))
+    .map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+}
+
+export function isSamePartition(a: TopicPartition, b: TopicPartition | undefined): boolean {
+  return a.partition === b?.partition && a.topic === b.topic;
 }
 
 function keyOf({ topic, partition }: TopicPartition): string {

@@ -38,8 +38,8 @@ const maxRecords = 1_000;
 const maxBytes = 1024 * 1024;
 /** A batch that decompresses to more than this goes to the worker thread. */
 const maxInflatedBytes = 1024 * 1024;
-/** The number of records decoded between checks of the time slice. */
-const recordsPerClockCheck = 64;
+/** The number of records decoded between checks of the time slice and reservations of memory. */
+const recordsPerStep = 64;
 
 export interface DecodeMemory {
   /** The user who is charged for the worker thread's time. */
@@ -120,19 +120,24 @@ export class RecordDecoder {
     }
     if (header.codec !== 0) memory.reserve(bytes.length);
     const reader = new BatchReader(header, bytes);
-    for (let i = 0; reader.next(); i++) {
-      if (i % recordsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
-      const { offset } = reader;
-      if (offset < found.nextOffset) continue;
-      if (isFull(found)) return false;
-      const record = reader.record(fetched, contentsOf(reader));
-      const isCopied = isLarge(fetched) && header.codec === 0;
-      memory.reserve(isCopied ? retainedBytesOf(record) : objectBytes * (1 + record.headers.length));
-      found.records.push(isCopied ? copyOf(record) : record);
-      found.bytes += reader.sizeBytes + objectBytes * record.headers.length;
-      found.nextOffset = offset + 1;
+    const isCopied = isLarge(fetched) && header.codec === 0;
+    let hasMore = reader.next();
+    while (hasMore) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      let retainedBytes = 0;
+      for (let i = 0; hasMore && i < recordsPerStep && !isFull(found); i++, hasMore = reader.next()) {
+        const { offset } = reader;
+        if (offset < found.nextOffset) continue;
+        const record = reader.record(fetched, contentsOf(reader));
+        retainedBytes += isCopied ? retainedBytesOf(record) : objectBytes * (1 + record.headers.length);
+        found.records.push(isCopied ? copyOf(record) : record);
+        found.bytes += reader.sizeBytes + objectBytes * record.headers.length;
+        found.nextOffset = offset + 1;
+      }
+      memory.reserve(retainedBytes);
+      if (isFull(found)) break;
     }
-    return true;
+    return !hasMore;
   }
 
   async #readLarge({ fetched, header, batch, memory }: Source, found: Found): Promise<boolean> {

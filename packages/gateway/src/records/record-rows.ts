@@ -6,11 +6,14 @@ import type { ConsumedRecord } from '@jackdaw/client';
 import type { RouteResponse, Call } from '../http/call.ts';
 import { mediaTypeOf } from '../http/media-types.ts';
 import { RestError } from '../http/rest-error.ts';
+import { JsonOutput, type Json } from '../json/json-output.ts';
 import { decodeData, type DataFormat, type DataSource } from './data-formats.ts';
 import { statusMember } from './record-statuses.ts';
 
 /** The response size limit. Escaping and schemas can make the JSON many times larger than the records. */
 const maxRowsBytes = 8 * 1024 * 1024;
+/** Memory is reserved this far ahead if possible, because a reservation costs more than a small row does. */
+const aheadBytes = 16 * 1024;
 
 export interface Rows {
   readonly response: RouteResponse;
@@ -35,40 +38,51 @@ export async function rowsOf(call: Call, records: readonly ConsumedRecord[], for
 async function fittingRows(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows | number> {
   const { host, schemas, scope } = call;
   const slices = new Slices('records for an HTTP response', host, { owner: scope.owner });
-  const rows: string[] = [];
-  let length = 0;
+  const source: DataSource = { describe, slices, schemas, isConfluentRoute: true };
+  const output = new JsonOutput();
+  output.write('[');
+  let count = 0;
+  let keptBytes = output.sizeBytes;
+  let reservedBytes = 0;
+  let rowStart = { topic: '', text: '' };
   for (const record of records) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    let row: string;
+    let key: Json;
+    let value: Json;
     try {
-      row = await rowOf(record, format, { slices, schemas });
+      const decodedKey = decodeData(format, record, 'key', source);
+      key = decodedKey instanceof Promise ? await decodedKey : decodedKey;
+      const decodedValue = decodeData(format, record, 'value', source);
+      value = decodedValue instanceof Promise ? await decodedValue : decodedValue;
     } catch (error) {
       // If a later record cannot be converted, return the records before it, and leave the error to the next read. A client that
       // skips the offset named in the error would otherwise miss them.
-      if (rows.length > 0 && error instanceof RestError) break;
+      if (count > 0 && error instanceof RestError) break;
       throw error;
     }
-    const size = Buffer.byteLength(row) + 1;
-    length += size;
-    if (rows.length === 0) {
-      if (!scope.tryReserve(size)) return size;
-    } else if (length > maxRowsBytes || !scope.tryReserve(size)) break;
-    rows.push(row);
+    const { topic, partition, offset } = record;
+    if (topic !== rowStart.topic) rowStart = { topic, text: `{"topic":${JSON.stringify(topic)},"key":` };
+    if (count > 0) output.write(',');
+    output.write(rowStart.text);
+    output.write(key);
+    output.write(',"value":');
+    output.write(value);
+    output.write(`,"partition":${partition},"offset":${offset}${statusMember(record)}}`);
+    if (count > 0 && output.sizeBytes > maxRowsBytes) break;
+    const missingBytes = output.sizeBytes - reservedBytes;
+    if (missingBytes > 0) {
+      const grantedBytes = [missingBytes + aheadBytes, missingBytes].find((bytes) => scope.tryReserve(bytes));
+      if (grantedBytes === undefined && count === 0) return missingBytes;
+      if (grantedBytes === undefined) break;
+      reservedBytes += grantedBytes;
+    }
+    count++;
+    keptBytes = output.sizeBytes;
   }
   scope.signal.throwIfAborted();
-  return { response: { status: 200, text: `[${rows.join(',')}]`, contentType: mediaTypeOf(format) }, count: rows.length };
+  return { response: { status: 200, text: output.toBytes(keptBytes, ']'), contentType: mediaTypeOf(format) }, count };
 }
 
-async function rowOf(
-  record: ConsumedRecord,
-  format: DataFormat,
-  { slices, schemas }: Pick<DataSource, 'slices' | 'schemas'>,
-): Promise<string> {
-  const { topic, partition, offset } = record;
-  const location = `of ${topic}-${partition} at offset ${offset}`;
-  const source = { record: `the record ${location}`, slices, schemas, isConfluentRoute: true };
-  const keyText = await decodeData(format, record, 'key', { what: `the key ${location}`, ...source });
-  const valueText = await decodeData(format, record, 'value', { what: `the value ${location}`, ...source });
-  const position = `"partition":${partition},"offset":${offset}`;
-  return `{"topic":${JSON.stringify(topic)},"key":${keyText},"value":${valueText},${position}${statusMember(record)}}`;
+function describe({ topic, partition, offset }: ConsumedRecord, part: string): string {
+  return `the ${part} of ${topic}-${partition} at offset ${offset}`;
 }
