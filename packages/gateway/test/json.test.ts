@@ -127,7 +127,7 @@ test('a stream yields the same objects for any chunk size', async () => {
   );
 });
 
-test('the end of a long string is found after any escapes, wherever a chunk ends', () => {
+test('the end of a long string is found after any escapes, wherever a chunk ends', async () => {
   const text = fc.array(fc.constantFrom('"', '\\', '}', 'é', 'x'.repeat(11), 'x'.repeat(50))).map((parts) => parts.join(''));
   const check = (value: string, size: number): void => {
     const json = JSON.stringify({ value });
@@ -142,7 +142,7 @@ test('the end of a long string is found after any escapes, wherever a chunk ends
     for (let at = 0; at < bytes.length; at += size) found.push(...stream.push(bytes.subarray(at, at + size)));
     assert.deepEqual(found.map(String), [json, json]);
   };
-  fc.assert(fc.property(text, fc.integer({ min: 1, max: 200 }), check), { numRuns: 2_000, seed: 1 });
+  await fc.assert(fc.property(text, fc.integer({ min: 1, max: 200 }), check), { numRuns: 2_000, seed: 1 });
 });
 
 test('a value that takes many steps is compacted like a small one', () => {
@@ -153,7 +153,7 @@ test('a value that takes many steps is compacted like a small one', () => {
   assert.equal(compact(Buffer.from(json.slice(0, -1))), null);
 });
 
-test('an output holds strings and bytes of any size, and can end after any of them', () => {
+test('an output holds strings and bytes of any size, and can end after any of them', async () => {
   const part = fc.tuple(fc.constantFrom('a', 'é', '€', '😀'), fc.constantFrom(0, 1, 340, 1_023, 70_000), fc.boolean());
   const check = (parts: readonly [string, number, boolean][], keptCount: number): void => {
     const output = new JsonOutput();
@@ -166,7 +166,7 @@ test('an output holds strings and bytes of any size, and can end after any of th
     if (keptCount >= parts.length) assert.equal(output.sizeBytes, Buffer.byteLength(kept));
     assert.equal(output.toBytes(Buffer.byteLength(kept), ']').toString(), `${kept}]`);
   };
-  fc.assert(fc.property(fc.array(part), fc.nat(12), check), { seed: 1 });
+  await fc.assert(fc.property(fc.array(part), fc.nat(12), check), { seed: 1 });
 });
 
 test('a stream rejects non-objects, oversized objects and truncated input', () => {

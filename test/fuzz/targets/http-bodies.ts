@@ -96,7 +96,9 @@ export const httpTargets: readonly Target[] = [
       const asRequest = await outcomeOf(async () => {
         const request = await recordRequestOf(bytes, slices, unlimited);
         let count = 0;
-        await request.forEachRecord(() => void count++);
+        await request.forEachRecord(() => {
+          count++;
+        });
         expect(count > 0, 'a request without records');
       });
       return asRequest === 'accepted' ? asRequest : whole;
