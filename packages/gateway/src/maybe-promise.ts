@@ -1,4 +1,4 @@
-/** For work on each record that only rarely has to wait. A promise for every small record would cost more than the work itself. */
+/** For work on each record that only rarely has to wait. For a small record, a promise costs more than the work itself. */
 
 export type MaybePromise<T> = T | Promise<T>;
 

@@ -34,8 +34,8 @@ const schemaFields = new Set(['key', 'value'].flatMap((part) => [`${part}_schema
 const bodyFields = ['records', ...schemaFields];
 
 /**
- * Checks the body's structure, and then waits until it can reserve all the memory that the records will need until the brokers acknowledge
- * them.
+ * Checks the body's structure, and then waits until it can reserve all the memory that the records will need until the brokers
+ * acknowledge them.
  */
 export async function recordRequestOf(
   bytes: Buffer,
