@@ -1,7 +1,10 @@
 /** Tests the batches that `produce` chooses, and the reading of a backlog whose records are decoded on demand. */
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, Consumer, eachFetchedBatch, fetchBatches } from '@jackdaw/client';
+import { makeDirectory } from '@jackdaw/harness';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { jackdaw } from './warm-jackdaw.ts';
 
@@ -35,6 +38,19 @@ test("produce writes large batches, within the topic's max.message.bytes and the
   assert.ok((await largestBatchBytes('limited', '', { 'max.message.bytes': '20000' })) <= 20_000);
   assert.ok((await largestBatchBytes('chosen', ' -X batch.size=16384')) <= 16_384);
   assert.match((await run('produce plain -X batch.size=large', 'a\n')).stderr, /batch.size is "large", but must be a number/);
+});
+
+test('after a rejected record, produce names the line at which the input can be continued', async () => {
+  await cluster.createTopic('stopped', { partitions: 1, configs: { 'max.message.bytes': '20000' } });
+  const numbers = Array.from({ length: 100_000 }, (_, i) => `${i + 1}\n`);
+  const file = join(makeDirectory('lines'), 'numbers.txt');
+  writeFileSync(file, numbers.with(999, `${'x'.repeat(30_000)}\n`).join(''));
+  const { code, stderr } = await jackdaw(['produce', 'stopped', '--file', file, '-b', cluster.bootstrapServers]);
+  assert.equal(code, 4);
+  assert.match(stderr, /1 of \d+ record\(s\) were not acknowledged: line 1000: /);
+  const nextLine = Number(/tail -n \+(\d+)/.exec(stderr)?.[1]);
+  assert.equal((await run('produce stopped', numbers.slice(nextLine - 1).join(''))).code, 0);
+  assert.equal((await run('consume stopped --from-beginning --exit')).stdout, numbers.toSpliced(999, 1).join(''));
 });
 
 test('a text search prints the matching records, and no others, from plain and compressed batches', async () => {

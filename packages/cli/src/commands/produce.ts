@@ -379,6 +379,7 @@ async function sendAll(context: Context, producer: ProduceSink, sending: Sending
     explain: (error, line) => explainDenial(explainSize(error, line), topic),
   });
   const startMs = performance.now();
+  let lastLine: number | null = null;
   const sendSource = async (): Promise<void> => {
     for await (const inputs of source) {
       if (signal.aborted) return;
@@ -386,6 +387,7 @@ async function sendAll(context: Context, producer: ProduceSink, sending: Sending
         const inspecting = inspect?.(input) ?? null;
         if (inspecting !== null) await inspecting;
         window.send(input.record, input.line);
+        lastLine = input.line;
         if (window.isFull) await window.waitForRoom();
         // With -o json, each acknowledgement prints a line, and a slow reader must not make them pile up.
         if (out.isPending) await out.flush(signal);
@@ -408,15 +410,11 @@ async function sendAll(context: Context, producer: ProduceSink, sending: Sending
   if (producer.isTransactional && (badLine !== undefined || isInterrupted || window.failure !== undefined)) {
     throw aborted(badLine ?? window.failure);
   }
-  if (badLine !== undefined) throw stoppedAt(badLine, window.delivered);
   if (window.delivered < window.sent && window.failure !== undefined) {
     if (window.delivered === 0) throw window.failure;
-    throw new CommandError(
-      'PARTIAL',
-      `${window.sent - window.delivered} of ${window.sent} record(s) were not acknowledged: ${window.failure.message}`,
-      { exitCode: exitCodes.partial },
-    );
+    throw partlySent(window, window.failure, lastLine);
   }
+  if (badLine !== undefined) throw stoppedAt(badLine, window.delivered);
   const ending = isInterrupted ? ', and was interrupted' : '';
   if (context.out.isHumanReadable) context.out.note(`produced ${window.delivered} record(s) to ${topic}${ending}`);
   return isInterrupted ? exitCodes.interrupted : exitCodes.done;
@@ -454,6 +452,16 @@ function stoppedAt(badLine: BadLineError, delivered: number): Error {
   if (delivered === 0) return badLine;
   return new CommandError('BAD_LINE', `${badLine.message}; the preceding ${delivered} record(s) were written`, {
     hint: `fix that line and resume from it (tail -n +${badLine.line}); starting over would duplicate the earlier ` + 'records',
+    exitCode: exitCodes.partial,
+  });
+}
+
+/** Builds the error for records that failed. Later ones were already on their way, so the hint says where the input stopped. */
+function partlySent({ sent, delivered }: SendWindow, failure: Error, lastLine: number | null): Error {
+  return new CommandError('PARTIAL', `${sent - delivered} of ${sent} record(s) were not acknowledged: ${failure.message}`, {
+    ...(lastLine !== null && {
+      hint: `the other records up to line ${lastLine} were written, and no later one was sent (tail -n +${lastLine + 1})`,
+    }),
     exitCode: exitCodes.partial,
   });
 }
