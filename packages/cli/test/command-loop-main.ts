@@ -16,14 +16,15 @@ export interface CommandRequest {
 const [endMarker = '', jackdawBin = ''] = process.argv.slice(2);
 const launcher = createRequire(jackdawBin)('./bundle.js') as {
   loadCli(argv: readonly string[]): Promise<typeof Cli>;
-  needsBroker(word: string): boolean;
+  /** Missing in the last release, which the compatibility test also runs. */
+  needsBroker?(word: string): boolean;
 };
 /** The loaded bundles, by whether they have the broker. */
 const bundles = new Map<boolean, Promise<typeof Cli>>();
 
 async function run({ args, env, cwd }: CommandRequest): Promise<void> {
   const { main } = await bundles.getOrInsertComputed(
-    args.some((word) => launcher.needsBroker(word)),
+    args.some((word) => launcher.needsBroker?.(word) === true),
     () => launcher.loadCli(args),
   );
   process.argv = [process.execPath, jackdawBin, ...args];
