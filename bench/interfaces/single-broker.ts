@@ -16,6 +16,7 @@ export interface Topic extends AsyncDisposable {
 export type BrokerOptions = Pick<ClusterShape, 'settings' | 'isEncrypted' | 'hasConsole'>;
 
 const batchSizeBytes = 256 * 1_024;
+const maxBatchBytes = 1_024 * 1_024;
 /** How much a topic's filler sends before it waits for acknowledgements. */
 const unacknowledgedBytes = 8_000_000;
 
@@ -85,7 +86,8 @@ export class SingleBroker implements AsyncDisposable {
   /** Throws unless one of the topic's first batches has this codec. librdkafka silently drops a codec that it cannot use. */
   async expectCodec(topic: string, input: Input, codec: string): Promise<void> {
     const from = partitionsOf(input).map((partition) => ({ partition, offset: 0 }));
-    const params = { topic, from, isolationLevel: 'read_uncommitted', maxBytes: 4 * batchSizeBytes } as const;
+    // A first batch of one record may be uncompressed, so each partition needs room for a whole batch after it.
+    const params = { topic, from, isolationLevel: 'read_uncommitted', maxBytes: from.length * 2 * maxBatchBytes } as const;
     const hasCodec = (await fetchBatches(await this.admin(), params)).some(({ bytes }) =>
       eachBatch(bytes).some((position) => readBatchHeader(bytes, position).codec === codecIdOf(codec)),
     );

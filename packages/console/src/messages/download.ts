@@ -34,56 +34,83 @@ const contentTypes = { ndjson: 'application/x-ndjson; charset=utf-8', csv: 'text
 /** Excel reads a CSV file as UTF-8 only if it starts with this mark. */
 const byteOrderMark = '\ufeff';
 
+interface Progress {
+  /** The ranges that remain to be read. */
+  readonly open: readonly OffsetRange[];
+  /** The number of records that may still be sent. */
+  readonly left: number;
+  readonly unevaluated: Unevaluated | undefined;
+  readonly firstDeleted: RecordPosition | undefined;
+}
+
 export async function download(cluster: Cluster, logs: LogReader, request: DownloadRequest): Promise<void> {
-  const { topic, query, positions, limit, scope, schemaOf, format } = request;
-  const { response, signal, owner } = scope;
-  const { terms, isCommittedOnly } = query;
+  const { topic, positions, limit, scope, format } = request;
+  const { response } = scope;
   response.writeHead(200, {
     'content-type': contentTypes[format],
     'content-disposition': `attachment; filename="${topic}.${format}"`,
     'cache-control': 'no-store',
   });
   if (format === 'csv') response.write(byteOrderMark + csvHeader);
-  const form = format === 'csv' ? 'csv' : 'line';
-  const step = { topic, terms, isCommittedOnly, isBackward: false, form, maxText, signal, owner } as const;
-  let open: readonly OffsetRange[] = positions.stretches;
-  let left = scope.request.method === 'HEAD' ? 0 : limit;
-  let unevaluated: Unevaluated | undefined;
-  let firstDeleted: RecordPosition | undefined;
-  while (left > 0) {
-    const unread = open.filter(({ from, to }) => from < to).map((stretch) => ({ ...stretch, offset: stretch.from }));
-    if (unread.length === 0) break;
-    const parts = await logs.take(cluster, {
-      ...step,
-      schemaOf,
-      wanted: unread,
-      maxRecordText: maxDownloadedRecordText,
-      limit: Math.min(left, Number.MAX_SAFE_INTEGER),
-    });
-    const rest = unreadFirst(parts).map(({ partition, from, to }) => ({ partition, from, to }));
-    const lines = parts
-      .flatMap(({ partition, found }) => found.map((record) => lineOf(request, partition, record)))
-      .slice(0, left);
-    const unevaluatedSoFar = parts.reduce((total, part) => addUnevaluated(total, part.unevaluated, part), unevaluated);
-    for (const { partition, deletedOffset: offset } of parts)
-      if (offset !== undefined) firstDeleted ??= { topic, partition, offset };
-    // Drop the scan results, so that only the output lines stay in memory while the download waits for a slow client.
-    parts.length = 0;
-    const cost = lines.reduce((sum, line) => sum + writeCostOf(line), 0);
-    if (!scope.tryReserveAhead(cost)) {
-      // Release the lines while waiting for memory, then repeat the step.
-      lines.length = 0;
-      await scope.reserveAhead(cost);
-      continue;
-    }
-    open = rest;
-    unevaluated = unevaluatedSoFar;
-    left -= lines.length;
-    if (lines.length > 0) await writeAndDrain(scope, lines.splice(0).join(''));
+  const left = scope.request.method === 'HEAD' ? 0 : limit;
+  let progress: Progress = { open: positions.stretches, left, unevaluated: undefined, firstDeleted: undefined };
+  while (progress.left > 0 && progress.open.some(({ from, to }) => from < to)) {
+    const sent = await sendStep(cluster, logs, request, progress);
+    if (typeof sent === 'number') await scope.reserveAhead(sent);
+    else progress = sent;
   }
+  const { firstDeleted, unevaluated } = progress;
   // The HTTP status has already been sent, so report deleted records with an error line in the file itself.
   if (firstDeleted !== undefined) response.write(errorLineOf(format, firstDeleted, deletedText));
   response.end(unevaluated === undefined ? undefined : unevaluatedLineOf(request, unevaluated));
+}
+
+/**
+ * Reads and sends the next records. If there is no memory for them, it discards them and returns the bytes that they need.
+ *
+ * A suspended function keeps even its temporary values alive, so this one returns instead of awaiting the client or the memory.
+ */
+async function sendStep(
+  cluster: Cluster,
+  logs: LogReader,
+  request: DownloadRequest,
+  before: Progress,
+): Promise<Progress | number> {
+  const { topic, query, scope, schemaOf, format } = request;
+  const parts = await logs.take(cluster, {
+    topic,
+    terms: query.terms,
+    isCommittedOnly: query.isCommittedOnly,
+    isBackward: false,
+    form: format === 'csv' ? 'csv' : 'line',
+    maxText,
+    signal: scope.signal,
+    owner: scope.owner,
+    schemaOf,
+    wanted: before.open.filter(({ from, to }) => from < to).map((range) => ({ ...range, offset: range.from })),
+    maxRecordText: maxDownloadedRecordText,
+    limit: Math.min(before.left, Number.MAX_SAFE_INTEGER),
+  });
+  const lines = parts
+    .flatMap(({ partition, found }) => found.map((record) => lineOf(request, partition, record)))
+    .slice(0, before.left);
+  const cost = lines.reduce((sum, line) => sum + writeCostOf(line), 0);
+  if (!scope.tryReserveAhead(cost)) return cost;
+  let { firstDeleted } = before;
+  for (const { partition, deletedOffset: offset } of parts)
+    if (offset !== undefined) firstDeleted ??= { topic, partition, offset };
+  const after: Progress = {
+    open: unreadFirst(parts).map(({ partition, from, to }) => ({ partition, from, to })),
+    left: before.left - lines.length,
+    unevaluated: parts.reduce((total, part) => addUnevaluated(total, part.unevaluated, part), before.unevaluated),
+    firstDeleted,
+  };
+  return lines.length === 0 ? after : sendLines(scope, lines.join(''), after);
+}
+
+async function sendLines(scope: RequestScope, text: string, after: Progress): Promise<Progress> {
+  await writeAndDrain(scope, text);
+  return after;
 }
 
 function lineOf({ topic, format }: DownloadRequest, partition: number, { offset, timestamp, json }: FoundRecord): string {
