@@ -13,7 +13,7 @@ import { freePorts } from '@jackdaw/testing';
 import { createTopic, expectServing } from '../hardening/broker-probe.ts';
 import { BrokerProcess, cpuMsIn } from '../hardening/broker-process.ts';
 import { RawConnection } from '../hardening/raw-connection.ts';
-import { dataLimitBytes, peakRssBytesOf } from './memory-cap.ts';
+import { dataLimitBytes, memoryCapBytes, peakRssBytesOf } from './memory-cap.ts';
 
 export const mebibyte = 1024 * 1024;
 /** Lets a test write batches of 100 MB, as an earlier release or a mirror could have. */
@@ -39,6 +39,7 @@ export class CappedBroker {
   readonly process: BrokerProcess;
   readonly #hasUsers: boolean;
   readonly #connections: RawConnection[] = [];
+  #earlierPeakRssBytes = 0;
 
   private constructor(broker: BrokerProcess, hasUsers: boolean) {
     this.process = broker;
@@ -95,6 +96,7 @@ export class CappedBroker {
   }
 
   resetPeakRss(): void {
+    this.#earlierPeakRssBytes = Math.max(this.#earlierPeakRssBytes, this.peakRssBytes);
     writeFileSync(`/proc/${this.process.pid}/clear_refs`, '5');
   }
 
@@ -163,11 +165,16 @@ export class CappedBroker {
     return longestMs;
   }
 
-  /** Kills the broker and deletes its data. */
+  /**
+   * Kills the broker and deletes its data. Throws if it has ever exceeded the cap, which `ulimit -d` alone would allow while few
+   * threads are running.
+   */
   async stop(): Promise<void> {
+    const peakBytes = Math.max(this.#earlierPeakRssBytes, this.isAlive ? this.peakRssBytes : 0);
     for (const connection of this.#connections) connection.close();
     await this.process.kill();
     removeDirectory(this.process.options.dataDir);
+    assert.ok(peakBytes <= memoryCapBytes, `the broker used ${Math.round(peakBytes / mebibyte)} MiB`);
   }
 
   #expectAlive(): void {

@@ -1,10 +1,10 @@
 /** The memory limit of the brokers in test/limits and test/heavy, which is that of the Helm chart, and how to read their peak. */
 import { readFileSync } from 'node:fs';
-import { codeRangeBytes } from '@jackdaw/base';
+import { reservedMemoryBytes } from '@jackdaw/base';
 
 export const memoryCapBytes = 1024 ** 3;
-/** The same cap for `ulimit -d`, which also counts the address range that V8 reserves for compiled code. */
-export const dataLimitBytes = memoryCapBytes + codeRangeBytes;
+/** The same cap for `ulimit -d`, which also counts address space that is only reserved. */
+export const dataLimitBytes = memoryCapBytes + reservedMemoryBytes;
 
 /** Returns the largest resident set that the process has had. */
 export function peakRssBytesOf(pid: number | undefined): number {

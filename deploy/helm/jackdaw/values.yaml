@@ -123,7 +123,7 @@ restoreMode: false
 # Each install and upgrade makes these topics and users match. See "Topics and users" in docs/operate/kubernetes.md.
 # A topic has three replicas, or one on each broker if there are fewer, unless you give it a replicationFactor.
 # An upgrade overwrites a topic config that was changed by hand, and keeps one that you remove here. It rejects fewer partitions
-# and another replicationFactor. A rollback restores the earlier rights, but leaves the topics alone if a change is rejected.
+# and another replicationFactor. A rollback restores the earlier ACLs, but leaves the topics alone if a change is rejected.
 topics: []
 #  - name: orders
 #    partitions: 6

@@ -53,4 +53,4 @@ export { javaStringHash, utf8Decode, utf8Encode, utf8EncodeInto } from './text.t
 export { parseTimestamp } from './timestamp.ts';
 export type { ValidationError } from './validation-error.ts';
 export { YoungMap, YoungSet } from './young-collections.ts';
-export { codeRangeBytes } from './code-range.ts';
+export { reservedMemoryBytes } from './reserved-memory.ts';

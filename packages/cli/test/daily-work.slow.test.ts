@@ -147,6 +147,7 @@ test('produce warns of the options that it ignores', async () => {
     /--file is ignored[^]*--value is ignored/,
   );
   assert.match((await run('produce ignored -n 5', 'line')).stderr, /--count is ignored/);
+  assert.match((await run('produce ignored --sync --linger 1h', 'one\ntwo')).stderr, /--linger is ignored.*produced 2 record/s);
 });
 
 test('a topic with fewer replicas than min.insync.replicas accepts writes, and is healthy', async () => {

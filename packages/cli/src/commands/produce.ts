@@ -61,7 +61,7 @@ export const command = defineCommand({
         alias: 'n',
       })
       .option('tombstone', flag('Delete --key, or the key on each line, in the partitions that hold it'))
-      .option('linger', { ...duration('linger', 'How long to wait for a batch to fill'), default: '5ms' })
+      .option('linger', duration('linger', 'How long to wait for a batch to fill; default 5ms'))
       .option('transactional-id', text('transactional-id', 'Write all records in one transaction with this transactional id'))
       .option('sync', flag('Wait for each acknowledgement before sending the next record'))
       .option(
@@ -91,11 +91,11 @@ export const command = defineCommand({
       context.out.warn('--file is ignored with --value or --tombstone');
     if (args.tombstone && args.value !== undefined) context.out.warn('--value is ignored with --tombstone');
     if (!hasFixedValue && args.count !== undefined) context.out.warn('--count is ignored without --value or --tombstone');
+    if (args.sync && Number(args.linger) > 0) context.out.warn('--linger is ignored with --sync, which sends each record alone');
     const cluster = await context.connect({ withCodecs: true });
     await expectTarget(cluster, { topic, partition: args.partition }, ({ partitions }) =>
       context.out.note(`topic "${topic}" was auto-created with ${partitions.length} partition(s)`),
     );
-    // With --sync, no other record can join a batch.
     const times = { lingerMs: args.sync ? 0 : Number(args.linger ?? 5), timeoutMs: context.timeoutMs };
     const options = producerOptions(args.compression ?? 'none', args.acks ?? 'all', times);
     const isOneRecord = hasFixedValue && !isReadingKeys && (args.count ?? 1) === 1;

@@ -3,7 +3,7 @@
  */
 import { totalmem } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { codeRangeBytes } from '@jackdaw/base';
+import { reservedMemoryBytes } from '@jackdaw/base';
 import { cgroupsOf, readOrEmpty, type TextReader } from './cgroups.ts';
 
 const smallMemoryBytes = 2 * 1024 ** 3;
@@ -57,5 +57,5 @@ export function allowHeapGrowth(percent: number): void {
 /** Returns what `ulimit -d` leaves for data. V8 reserves less on some CPUs, where a process can start under a smaller limit. */
 function dataLimitBytes(): number {
   const limitBytes = Number(/^Max data size\s+(\d+)/m.exec(readOrEmpty('/proc/self/limits'))?.[1] ?? Infinity);
-  return Math.max(limitBytes - codeRangeBytes, limitBytes / 8);
+  return Math.max(limitBytes - reservedMemoryBytes, limitBytes / 8);
 }
