@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeCodecs } from '@jackdaw/broker';
+import { partitionForKey } from '@jackdaw/client';
 import { untilWith } from '@jackdaw/harness';
 import { apis, decodeRecords, eachBatch, encodeBatch, ErrorCode, type DecodedRecord, type RecordHeader } from '@jackdaw/protocol';
 import { fetch, produce } from '../hardening/broker-probe.ts';
@@ -66,6 +67,7 @@ async function expectNoStall(broker: CappedBroker, work: () => Promise<unknown>)
 test('a schedule topic rejects oversized headers and ids with a short message', options, async (t) => {
   const { connection } = await start(t);
   const value = Uint8Array.of(1);
+  const id = Buffer.alloc(200, 1);
   const cases = [
     [zstdBatch(value, [...due, ...emptyHeaders(990_000)]), ErrorCode.INVALID_RECORD, /990002 headers.* at most 10000$/],
     [
@@ -73,10 +75,10 @@ test('a schedule topic rejects oversized headers and ids with a short message', 
       ErrorCode.INVALID_RECORD,
       /the limit is 1024$/,
     ],
-    [zstdBatch(null, [header('deliver-id', '\x01'.repeat(200))], 90_000, value), ErrorCode.MESSAGE_TOO_LARGE, /smaller/],
+    [zstdBatch(null, [header('deliver-id', id)], 90_000, value), ErrorCode.MESSAGE_TOO_LARGE, /smaller/],
   ] as const;
   for (const [records, errorCode, message] of cases) {
-    const response = await produce(connection, { topic: 'later', records });
+    const response = await produce(connection, { topic: 'later', partition: partitionForKey(id, 8), records });
     assert.equal(response.errorCode, errorCode);
     assert.match(response.errorMessage ?? '', message);
   }
