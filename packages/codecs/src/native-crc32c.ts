@@ -1,8 +1,9 @@
 /**
  * Installs CRC-32C from @node-rs/crc32, which is fifteen times faster than JavaScript on a 16 KiB batch.
  *
- * Benchmark each new version, because its speed depends on how it was compiled. On Linux x64, 1.10.8 makes a function call for
- * every CRC instruction, and reaches 5 GB/s where 1.10.7 reaches 20.
+ * The package is held at 1.10.7, which reaches 20 GB/s on Linux x64. There, 1.10.8 makes a function call for every CRC
+ * instruction. It reaches 4 GB/s, as does `zlib.crc32c`, and costs a busy broker a seventh more CPU time. Benchmark each new
+ * version before you upgrade.
  *
  * The package ships a prebuilt binary per platform. Without one, the JavaScript implementation stays in use. Called once at
  * startup.
