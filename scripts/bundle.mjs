@@ -28,11 +28,14 @@ const bundle = bundles.broker.source;
 const codeCaches = Object.values(bundles).map(({ cache }) => cache);
 
 /** The bundle's entry module. The testing package is evaluated lazily, like the CLI's own commands. */
-const entry = `export { machineMemoryBytes, main } from './packages/cli/src/main.ts';
+const entry = `export { main } from './packages/cli/src/main.ts';
 export const testing = () => require('./packages/testing/src/installed.ts');
 export const systemFiles = () => require('./packages/log/src/system-files.ts');`;
 const clientEntry = `export { main } from './packages/cli/src/main.ts';`;
-/** The entry points of the broker's worker threads, keyed by the name of their output file in packages/broker/dist. */
+/**
+ * The entry points of the broker's worker threads and of the launcher's memory check, keyed by the name of their output file in
+ * packages/broker/dist.
+ */
 const threads = {
   'scan-thread': 'packages/broker/src/web/console/scan-thread-main.ts',
   'schema-thread': 'packages/broker/src/features/registry/schema-thread-main.ts',
@@ -40,6 +43,7 @@ const threads = {
   'validation-thread': 'packages/broker/src/runtime/platform/validation-thread-main.ts',
   'telemetry-thread': 'packages/broker/src/features/telemetry/telemetry-thread-main.ts',
   'task-process': 'packages/cli/src/task-process-main.ts',
+  'memory-limit': 'packages/broker/src/runtime/platform/memory-limit.ts',
 };
 /** A change to one of these makes every part stale. */
 const buildFiles = [...configFiles, ...projectFiles('scripts/').filter((path) => path.endsWith('.mjs'))];

@@ -76,6 +76,8 @@ export class CappedBroker {
         ...settings,
       ],
       maxMemoryBytes: dataLimitBytes,
+      // The launcher sets this in a container or on a machine of this size.
+      env: { MALLOC_ARENA_MAX: '1' },
       maxDescriptors,
     });
     return new CappedBroker(started, users !== undefined);

@@ -197,7 +197,6 @@ export const partExceptions: ReadonlyMap<string, string> = new Map();
 export const subpathExports: ReadonlyMap<string, string> = new Map([
   ['@jackdaw/base/json-text', "the console's pages have a size limit, and need nothing else of the package"],
   ['@jackdaw/base/notation', "the console's pages parse and format values as the CLI does, and have a size limit"],
-  ['@jackdaw/broker/memory-limit', 'the launcher needs the limit before it decides whether to replace its process'],
   ['@jackdaw/client/drain', 'only the planner of drains needs the metadata package'],
   ['@jackdaw/client/expression', 'the CEL library is slow to load, and only searches with an expression need it'],
   ['@jackdaw/client/openid', 'only single sign-on needs the OpenID Connect library'],

@@ -9,7 +9,6 @@ const { Script } = require('node:vm');
  * The client bundle exports only `main`.
  * @typedef {object} BundleExports
  * @property {typeof import('../dist/src/main.js').main} main
- * @property {typeof import('../dist/src/main.js').machineMemoryBytes} machineMemoryBytes
  * @property {() => typeof import('../../testing/dist/src/installed.js')} testing
  * @property {() => typeof import('../../log/dist/src/system-files.js')} systemFiles For scripts/code-cache.mjs.
  */
@@ -47,7 +46,7 @@ const idLength = 72;
 /**
  * Loads the CLI for a command line, or exits if it is not built.
  * @param {readonly string[]} argv
- * @returns {Promise<Pick<BundleExports, 'main' | 'machineMemoryBytes'>>}
+ * @returns {Promise<Pick<BundleExports, 'main'>>}
  */
 async function loadCli(argv) {
   // Options can precede the command, so every argument counts. A topic with such a name only makes the start slower.
@@ -59,6 +58,19 @@ async function loadCli(argv) {
     : 'run `npm ci` in the clone. With Docker Compose, use `docker-compose exec broker-1 jackdaw` instead';
   process.stderr.write(`error: NOT_BUILT: this copy of jackdaw has not been built from its current sources\nhint: ${hint}\n`);
   process.exit(1);
+}
+
+/**
+ * Returns the memory for a broker. Its code has a small bundle of its own, because the launcher may replace its process
+ * afterwards, and would then load the large one twice.
+ * @param {readonly string[]} argv
+ * @returns {Promise<number>}
+ */
+async function machineMemoryBytes(argv) {
+  const source = path.join(__dirname, '../../broker/dist/memory-limit.cjs');
+  // Loading the CLI builds a new clone.
+  if (!existsSync(source)) await loadCli(argv);
+  return require(source).machineMemoryBytes();
 }
 
 /**
@@ -146,4 +158,4 @@ function readCache(source, name) {
   return undefined;
 }
 
-module.exports = { bundles, idLength, loadBundle, loadCli, loadFreshBundle, needsBroker, readCache };
+module.exports = { bundles, idLength, loadBundle, loadCli, loadFreshBundle, machineMemoryBytes, needsBroker, readCache };

@@ -17,9 +17,10 @@ function fitHeapLimit(memoryBytes) {
   if (isReplaced || !canReplaceProcess()) return;
   const flags = heapFlagsFor(memoryBytes);
   const variables = allocatorVariablesFor(memoryBytes);
-  if (flags.length === 0 && variables === null) return;
+  if (flags.length === 0 && variables.length === 0) return;
   const args = [process.argv0, ...process.execArgv, ...flags, ...process.argv.slice(1)];
-  process.execve?.(process.execPath, args, { ...process.env, ...variables, [replacedVariable]: String(process.pid) });
+  const env = { ...process.env, ...Object.fromEntries(variables), [replacedVariable]: String(process.pid) };
+  process.execve?.(process.execPath, args, env);
 }
 
 /** The heap has its size by now. The flag would also override the limits of worker threads, and invalidate the code cache. */
@@ -40,12 +41,14 @@ function heapFlagsFor(memoryBytes) {
 }
 
 /**
- * Makes glibc return freed buffers to the system on a small broker. ../src/heap/allocator-warning.ts has the reason.
+ * Returns the unset variables that make glibc give freed buffers back on a small broker. By default, each thread has an arena
+ * that keeps up to 64 MiB of them. ../src/heap/allocator-warning.ts has the reason for the threshold.
  * @param {number} memoryBytes
  */
 function allocatorVariablesFor(memoryBytes) {
-  const isNeeded = process.platform === 'linux' && memoryBytes <= 512 * mebibyte;
-  return isNeeded && process.env.MALLOC_MMAP_THRESHOLD_ === undefined ? { MALLOC_MMAP_THRESHOLD_: '131072' } : null;
+  if (process.platform !== 'linux' || memoryBytes > 2048 * mebibyte) return [];
+  const variables = { MALLOC_ARENA_MAX: '1', ...(memoryBytes <= 512 * mebibyte && { MALLOC_MMAP_THRESHOLD_: '131072' }) };
+  return Object.entries(variables).filter(([name]) => process.env[name] === undefined);
 }
 
 /** Windows has no `execve`. Elsewhere, the new process inherits only the standard streams. */

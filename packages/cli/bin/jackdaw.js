@@ -2,9 +2,7 @@
 // Launcher for the jackdaw command, whose sources are in ../src and are bundled into ../dist. This directory uses CommonJS
 // because Node's ES module loader takes 10 ms to start.
 expectVersion(26);
-const heapLimit = process.argv[2] === 'server' && process.argv[3] === 'start' ? require('./heap-limit.js') : null;
-if (heapLimit !== null) heapLimit.clearHeapFlag();
-const { loadCli } = require('./bundle.js');
+const { loadCli, machineMemoryBytes } = require('./bundle.js');
 
 // The fsyncs of one log directory may occupy a third of libuv's threads, and so may its reads (see DiskMonitor). The default pool
 // of 4 is too small to divide. libuv reads this variable when the pool is first used.
@@ -33,8 +31,12 @@ hint: https://nodejs.org has newer ones\n`);
 
 async function run() {
   const argv = process.argv.slice(2);
-  const { main, machineMemoryBytes } = await loadCli(argv);
-  if (heapLimit !== null) heapLimit.fitHeapLimit(await machineMemoryBytes());
+  if (argv[0] === 'server' && argv[1] === 'start') {
+    const { clearHeapFlag, fitHeapLimit } = require('./heap-limit.js');
+    fitHeapLimit(await machineMemoryBytes(argv));
+    clearHeapFlag();
+  }
+  const { main } = await loadCli(argv);
   process.exitCode = await main(argv);
 }
 

@@ -9,11 +9,6 @@ import { softwareVersion } from '@jackdaw/client/version';
 import { bareInvocation, completeCommand } from './invocation.ts';
 import { groups, singles } from './manifest.ts';
 
-/** For the launcher, which fits a broker's heap to this before it calls `main`. The rest of the broker is not loaded. */
-export async function machineMemoryBytes(): Promise<number> {
-  return (await import('@jackdaw/broker/memory-limit')).machineMemoryBytes();
-}
-
 export async function main(argv: readonly string[]): Promise<number> {
   const first = argv[0];
   if (first === undefined || (argv.length === 1 && ['--help', '-h', 'help'].includes(first))) {

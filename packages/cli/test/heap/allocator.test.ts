@@ -11,21 +11,23 @@ import { allocatorWarnings } from '../../src/heap/allocator-warning.ts';
 const mebibyte = 1 << 20;
 const launcher = fileURLToPath(new URL('../../../bin/heap-limit.js', import.meta.url));
 
-/** Returns the threshold with which the launcher would replace its process, or '' if it would keep the process. */
-function thresholdAfterLaunch(memoryBytes: number, env: Record<string, string> = {}): string {
+/** Returns the arena count and the threshold with which the launcher would replace its process, or '' if it would keep the process. */
+function allocatorAfterLaunch(memoryBytes: number, env: Record<string, string> = {}): string {
   const script = `
     Object.defineProperty(process, 'platform', { value: 'linux' });
     process.constrainedMemory = () => ${memoryBytes};
-    process.execve = (file, args, env) => console.log(env.MALLOC_MMAP_THRESHOLD_);
+    process.execve = (file, args, env) => console.log([env.MALLOC_ARENA_MAX, env.MALLOC_MMAP_THRESHOLD_].join());
     require(process.argv[1]).fitHeapLimit(${memoryBytes});`;
   const options = { encoding: 'utf8', env: { ...environmentWithout(/^(MALLOC|NODE_)/), ...env } } as const;
   return execFileSync(process.execPath, ['-e', script, launcher], options).trim();
 }
 
-test('the launcher sets the threshold once, and only for a small broker', () => {
-  assert.equal(thresholdAfterLaunch(256 * mebibyte), '131072');
-  assert.equal(thresholdAfterLaunch(256 * mebibyte, { MALLOC_MMAP_THRESHOLD_: '65536' }), '');
-  assert.equal(thresholdAfterLaunch(1024 * mebibyte), '');
+test('the launcher tunes the allocator only for a small broker, and keeps what is set', () => {
+  assert.equal(allocatorAfterLaunch(256 * mebibyte), '1,131072');
+  assert.equal(allocatorAfterLaunch(256 * mebibyte, { MALLOC_MMAP_THRESHOLD_: '65536' }), '1,65536');
+  assert.equal(allocatorAfterLaunch(1024 * mebibyte), '1,');
+  assert.equal(allocatorAfterLaunch(1024 * mebibyte, { MALLOC_ARENA_MAX: '2' }), '');
+  assert.equal(allocatorAfterLaunch(4096 * mebibyte), '');
 });
 
 test('the launcher fits the heap to a limit that Node overlooks, and relaunches only once if glibc drops the variable', () => {
