@@ -25,7 +25,7 @@ test('bench/results.md is up to date; regenerate it with `npm run bench -- repor
 });
 
 test('every page with figures names a release, and none that is older than the previous one', () => {
-  const paths = ['docs/reference/performance.md', 'docs/internals/benchmarks.md', 'bench/sick-broker.md', 'bench/lost-writes.md'];
+  const paths = ['docs/reference/performance.md', 'bench/interfaces.md', 'bench/sick-broker.md', 'bench/lost-writes.md'];
   const pages = new Map(paths.map((path) => [path, readProjectFile(path)]));
   pages.set('README.md', /^## Performance\n[^#]+/m.exec(readProjectFile('README.md'))?.[0] ?? '');
   for (const [path, text] of pages) {
