@@ -7,6 +7,8 @@
 import { DecompressedTooLargeError, type CodecId } from '@jackdaw/protocol';
 
 const minCapacityBytes = 4096;
+/** An outgrown buffer of this size is freed at once. Left to the garbage collector, they would add up to more than the output. */
+const minFreedBytes = 1024 * 1024;
 
 let reused: Buffer | null = null;
 
@@ -60,6 +62,7 @@ export class BoundedOutput {
     if (capacity <= this.bytes.length) return;
     const larger = allocate(Math.min(this.#maxBytes, Math.max(capacity, this.bytes.length * 2)));
     this.bytes.copy(larger, 0, 0, this.length);
+    if (reused === null && this.bytes.length >= minFreedBytes) (this.bytes.buffer as ArrayBuffer).transfer(0);
     this.bytes = larger;
   }
 }

@@ -11,7 +11,7 @@ import { allocatorWarnings } from '../../src/heap/allocator-warning.ts';
 const mebibyte = 1 << 20;
 const launcher = fileURLToPath(new URL('../../../bin/heap-limit.js', import.meta.url));
 
-/** Returns the arena count and the threshold with which the launcher would replace its process, or '' if it would keep the process. */
+/** Returns the arena count and the threshold of the process that the launcher would start, or an empty string for none. */
 function allocatorAfterLaunch(memoryBytes: number, env: Record<string, string> = {}): string {
   const script = `
     Object.defineProperty(process, 'platform', { value: 'linux' });

@@ -106,10 +106,9 @@ export class Scanner {
   #recordsOf({ partition, bytes }: ScanPart, topic: string, header: Batch['header']): Buffer {
     const batch = bytes.subarray(header.position, header.position + header.sizeInBytes);
     const limits = { maxDecompressedBytes: maxScannedBatchBytes };
-    if (header.codec === 0) return bufferOf(uncompressedRecords(batch, this.#codecs, limits));
     const key = JSON.stringify([topic, partition, header.baseOffset, header.crc, header.sizeInBytes]);
     const known = this.#decompressed.get(key);
-    // Evict before decompressing, so that two huge batches are never in memory together.
+    // Evict before reading another batch, so that two huge batches are never in memory together.
     for (const [oldest, unused] of known === undefined ? this.#decompressed : []) {
       if (this.#decompressedBytes <= maxCachedBytes) break;
       this.#decompressed.delete(oldest);
@@ -117,6 +116,7 @@ export class Scanner {
       this.#release(unused);
     }
     const records = known ?? bufferOf(uncompressedRecords(batch, this.#codecs, limits));
+    if (header.codec === 0) return records;
     if (known === undefined) this.#decompressedBytes += records.length;
     this.#decompressed.delete(key);
     this.#decompressed.set(key, records);

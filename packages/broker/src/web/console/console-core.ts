@@ -99,7 +99,8 @@ export class ConsoleCore {
       timers: platform.scheduler,
       queryLocal: (secret, action) => this.console?.querySession(secret, action) ?? Promise.resolve(null),
     });
-    this.#scans = new ScanThread({ clock: platform.clock, timers: platform.scheduler, memoryBytes: services.limits.memoryBytes });
+    const { clock, scheduler: timers, batchMemory } = platform;
+    this.#scans = new ScanThread({ clock, timers, batchMemory, memoryBytes: services.limits.memoryBytes });
     this.conversions = newConversionThread(platform.clock, platform.scheduler, services.limits);
     this.largeBatches = new LargeBatches(platform.scheduler, services.responseMemory);
     const isOn = config.admin !== null && config.roles.broker && config.view.string('jackdaw.console') !== 'off';

@@ -8,6 +8,7 @@
 import { scaledToMemory, type Clock, type Timers } from '@jackdaw/base';
 import type { ScannedPart, ScanRequest } from '@jackdaw/console';
 import { ApiError, unavailable } from '@jackdaw/http';
+import type { Platform } from '../../runtime/platform/platform.ts';
 import { TaskThread } from '../../runtime/platform/task-thread.ts';
 import type { ScanMessage, ScanResult } from './scan-thread-main.ts';
 
@@ -18,6 +19,7 @@ export interface ScanThreadOptions {
   readonly timeoutMs?: number;
   /** The broker's memory. */
   readonly memoryBytes?: number;
+  readonly batchMemory?: Platform['batchMemory'];
 }
 
 const program = new URL('../../../scan-thread.cjs', import.meta.url);
@@ -29,8 +31,10 @@ const errorCodes = { 400: 'BAD_REQUEST', 422: 'MESSAGE_TOO_LARGE', 500: 'CORRUPT
 
 export class ScanThread {
   readonly #thread: TaskThread<ScanRequest, ScanResult>;
+  readonly #batchMemory: Platform['batchMemory'];
 
-  constructor({ timeoutMs = defaultTimeoutMs, memoryBytes = Infinity, clock, timers }: ScanThreadOptions) {
+  constructor({ timeoutMs = defaultTimeoutMs, memoryBytes = Infinity, batchMemory, clock, timers }: ScanThreadOptions) {
+    this.#batchMemory = batchMemory;
     this.#thread = new TaskThread({
       clock,
       timers,
@@ -46,6 +50,8 @@ export class ScanThread {
   }
 
   async scan(request: ScanRequest, owner: string): Promise<ScannedPart[]> {
+    // A scan copies its batches and decompresses them, so it waits for memory like any other work on batches.
+    if (this.#batchMemory !== undefined) await this.#batchMemory.whenAvailable();
     const { parts, error, status = 500 } = await this.#thread.run(request, owner);
     if (error !== null) throw new ApiError(status, errorCodes[status], error);
     return parts;

@@ -113,3 +113,16 @@ test('closing the thread rejects searches in progress', async (context) => {
   thread.close();
   for (const search of searches) await assert.rejects(search, /the broker is stopping/);
 });
+
+test('a scan starts only once there is memory for batches', async (context) => {
+  const memory = Promise.withResolvers<undefined>();
+  const batchMemory = { whenAvailable: () => memory.promise, exclude: () => undefined };
+  const thread = new ScanThread({ clock: systemPlatform.clock, timers: systemPlatform.scheduler, batchMemory });
+  context.after(() => thread.close());
+  // The thread gets a copy of the bytes, so it sees a later change only if the scan has not started.
+  const bytes = new Uint8Array(batch.length);
+  const scanning = thread.scan(request('record 500', bytes), 'anna');
+  bytes.set(batch);
+  memory.resolve(undefined);
+  assert.equal((await scanning)[0]?.found[0]?.offset, 500);
+});
