@@ -44,7 +44,7 @@ RUN npm ci --ignore-scripts --omit=dev --workspaces=false \
 
 FROM debian:bookworm-slim
 # docker build --build-arg VERSION=… --build-arg REVISION=$(git rev-parse HEAD)
-ARG VERSION=0.8.0
+ARG VERSION=0.9.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Jackdaw" \
   org.opencontainers.image.description="A Kafka-protocol broker cluster in TypeScript" \

@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
 spec:
   maxUnavailable: 1
   selector:
@@ -27,7 +27,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
 automountServiceAccountToken: false
 
 ---
@@ -39,7 +39,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
 data:
   server.properties: |
     admin.host=0.0.0.0
@@ -191,7 +191,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
 spec:
   selector:
     app.kubernetes.io/name: jackdaw
@@ -210,7 +210,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -232,7 +232,7 @@ metadata:
     app.kubernetes.io/instance: jackdaw
     app.kubernetes.io/managed-by: kubectl
     app.kubernetes.io/name: jackdaw
-    app.kubernetes.io/version: 0.8.0
+    app.kubernetes.io/version: 0.9.0
 spec:
   serviceName: jackdaw-brokers
   replicas: 3
@@ -292,7 +292,7 @@ spec:
               app.kubernetes.io/instance: "jackdaw"
       containers:
         - name: broker
-          image: jackdaw:0.8.0
+          image: jackdaw:0.9.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

@@ -1,2 +1,2 @@
 /** The release version, which clients send in ApiVersions and brokers report. */
-export const softwareVersion = '0.8.0';
+export const softwareVersion = '0.9.0';
