@@ -25,7 +25,7 @@ import { peerApis } from '../peers/peer-apis.ts';
 import { PeerError, type PeerClient } from '../peers/peer-client.ts';
 import type { WorkaroundSwitches } from './switches.ts';
 
-type ProducerConnection = Pick<Connection, 'addCloseListener' | 'halfClose'>;
+type ProducerConnection = Pick<Connection, 'addCloseListener' | 'halfClose' | 'openRequests'>;
 
 export interface KafkajsSendsOptions {
   readonly nodeId: NodeId;
@@ -57,6 +57,9 @@ const leadershipErrors: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_F
 const inFlightMs = 100;
 /** How long a stopping broker waits for the producers to close their side, and for the last forwarded writes. */
 const drainTimeoutMs = 2_000;
+/** Before that, it waits this long for a gap between a producer's requests, because one that gets no response is sent again. */
+const maxGapWaitMs = 500;
+const drainPollMs = 2;
 
 export class KafkajsSends {
   readonly #options: KafkajsSendsOptions;
@@ -98,10 +101,11 @@ export class KafkajsSends {
     if (this.#producers.size === 0 || image().brokers.size < 2 || !switches.tryAct('kafkajs-forward')) return;
     this.#isDraining = true;
     stopAccepting();
-    const deadlineMs = clock.monotonicMs() + drainTimeoutMs;
-    while (this.#producers.size + this.#openWrites > 0 && clock.monotonicMs() < deadlineMs) {
-      for (const connection of this.#producers.keys()) connection.halfClose();
-      await sleep(timers, retryBackoffMs);
+    const closeByMs = clock.monotonicMs() + maxGapWaitMs;
+    while (this.#producers.size + this.#openWrites > 0 && clock.monotonicMs() < closeByMs + drainTimeoutMs) {
+      for (const connection of this.#producers.keys())
+        if (connection.openRequests === 0 || clock.monotonicMs() >= closeByMs) connection.halfClose();
+      await sleep(timers, drainPollMs);
     }
   }
 

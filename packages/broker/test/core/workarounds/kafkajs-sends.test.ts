@@ -30,7 +30,7 @@ function setUp({ errors = [] as ErrorCode[], disabled = [] as string[], lastFail
     lostPeers: { lastFailureMs },
     switches: new WorkaroundSwitches(() => disabled),
   });
-  const connection = { addCloseListener: () => undefined, halfClose: () => undefined };
+  const connection = { addCloseListener: () => undefined, halfClose: () => undefined, openRequests: 0 };
   /** Sends a batch that consists of the byte `id`, and resolves to its result. */
   const write = async (id: number, localError: ErrorCode | Promise<ErrorCode>, canForward = true): Promise<PartitionResult> => {
     const request = { topicData: [{ partitionData: [{ index: 0, records: Uint8Array.of(id) }] }] } as unknown as ProduceRequest;
@@ -88,4 +88,41 @@ test('a stored write fails if another broker was lost while it was in flight, so
   assert.equal(await errorAfter({ lastFailureMs: 950 }), ErrorCode.REQUEST_TIMED_OUT);
   assert.equal(await errorAfter({ lastFailureMs: 800 }), ErrorCode.NONE);
   assert.equal(await errorAfter({ lastFailureMs: 1_010, disabled: ['kafkajs-resend'] }), ErrorCode.NONE);
+});
+
+test('a stopping broker closes a connection between two requests, or after half a second if it finds no gap', async () => {
+  let nowMs = 0;
+  const sends = new KafkajsSends({
+    nodeId: 1,
+    clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
+    timers: {
+      setTimer: (delayMs, callback) => {
+        nowMs += delayMs;
+        return { cancel: clearImmediate.bind(null, setImmediate(callback)) };
+      },
+    },
+    image: () => ({ brokers: { size: 3 } }) as unknown as MetadataImage,
+    peers: {} as PeerClient,
+    lostPeers: { lastFailureMs: -Infinity },
+    switches: new WorkaroundSwitches(() => []),
+  });
+  const closedAtMs: number[] = [];
+  for (const busyUntilMs of [0, 100, Infinity]) {
+    let onClose = (): void => undefined;
+    const connection = {
+      addCloseListener: (listener: () => void) => {
+        onClose = listener;
+      },
+      halfClose: () => {
+        closedAtMs.push(nowMs);
+        onClose();
+      },
+      get openRequests() {
+        return Number(nowMs < busyUntilMs);
+      },
+    };
+    await sends.complete({ connection, request: {} as ProduceRequest, receivedMs: 0, canForward: () => true }, []);
+  }
+  await sends.drain(() => undefined);
+  assert.deepEqual(closedAtMs, [0, 100, 500]);
 });
