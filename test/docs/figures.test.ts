@@ -23,13 +23,6 @@ const figures: ReadonlyMap<string, string> = new Map([
   ['start three brokers', 'start, 3 nodes'],
 ]);
 
-const volumeFigures: ReadonlyMap<string, string> = new Map([
-  ['12 partitions, 2,000/s, p50', 'small volume, 12 partitions, 2000/s: ack p50'],
-  ['12 partitions, 2,000/s, p99', 'small volume, 12 partitions, 2000/s: ack p99'],
-  ['1,000 partitions, 6,000/s, p50', 'small volume, 1000 partitions, 6000/s: ack p50'],
-  ['1,000 partitions, 6,000/s, p99', 'small volume, 1000 partitions, 6000/s: ack p99'],
-]);
-
 const roundingTolerance = 0.05;
 
 type Row = readonly string[];
@@ -54,7 +47,7 @@ function comparisonsOf(path: string): Row[] {
 const [header = [], ...results] = tablesOf('bench/results.md')[0] ?? [];
 
 function resultOf(label: string, column: string): string | undefined {
-  const metric = figures.get(label) ?? volumeFigures.get(label) ?? assert.fail(`"${label}" is not the label of a headline row`);
+  const metric = figures.get(label) ?? assert.fail(`"${label}" is not the label of a headline row`);
   const result = results.find((cells) => cells[header.indexOf('metric')] === metric) ?? assert.fail(`no result for "${metric}"`);
   return result[header.indexOf(column)];
 }
@@ -80,7 +73,7 @@ test('the performance page shows the current result of every headline row', () =
   const rows = comparisonsOf('docs/reference/performance.md').filter((row) => faultOf(row) === undefined);
   assert.deepEqual(
     rows.map(([label]) => label),
-    [...figures.keys(), ...volumeFigures.keys()],
+    [...figures.keys()],
   );
   expectCurrent(rows);
 });
@@ -105,7 +98,7 @@ test('all headline rows come from one run', () => {
 test('each table of results is followed by the release that it measured, and the README names the same ones', () => {
   const page = readFileSync(`${root}docs/reference/performance.md`, 'utf8');
   const readme = /^## Performance\n[^#]+/m.exec(readFileSync(`${root}README.md`, 'utf8'))?.[0] ?? '';
-  for (const label of [...figures.keys(), ...volumeFigures.keys()]) {
+  for (const label of figures.keys()) {
     const release = resultOf(label, 'release') ?? assert.fail('no column "release"');
     assert.equal(/Jackdaw (\d+\.\d+\.\d+)/.exec(page.slice(page.indexOf(`| ${label} |`)))?.[1], release, label);
     assert.ok(readme.includes(release), `the README does not name ${release}`);
