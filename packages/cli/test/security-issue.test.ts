@@ -57,3 +57,9 @@ test('a generated broker that is no voter replicates at a host that its certific
   assert.equal(replicationHostOf('kafka2.example', 'advertised.listeners=SASL_SSL://public.example:9092'), 'kafka2.example');
   assert.equal(replicationHostOf('image-4711', 'ssl.endpoint.identification.algorithm='), 'image-4711');
 });
+
+test('init rejects a host with a port, which is not an IPv6 address', async () => {
+  const { code, stderr } = await jackdaw(['security', 'init', '--host', '127.0.0.1:26092']);
+  assert.equal(code, 2);
+  assert.match(stderr, /not a valid host name.*leave out the port/s);
+});

@@ -34,6 +34,24 @@ const aliases: ReadonlyMap<string, string> = new Map([
   ['ssl.key.pem', 'ssl.keystore.key'],
 ]);
 
+/**
+ * A login, a certificate and a truststore can each be written in several ways. This maps a property to the others that it
+ * replaces in earlier sources, so that a user's file never logs in with the credentials of the profile.
+ */
+const replacedNames: ReadonlyMap<string, readonly string[]> = new Map([
+  ['sasl.username', ['sasl.jaas.config']],
+  ['sasl.password', ['sasl.jaas.config']],
+  ['ssl.truststore.location', ['ssl.truststore.certificates']],
+  [
+    'ssl.keystore.location',
+    ['ssl.keystore.certificate.chain', 'ssl.keystore.key', 'ssl.certificate.location', 'ssl.key.location'],
+  ],
+  ['ssl.keystore.certificate.chain', ['ssl.certificate.location']],
+  ['ssl.certificate.location', ['ssl.keystore.certificate.chain']],
+  ['ssl.keystore.key', ['ssl.key.location']],
+  ['ssl.key.location', ['ssl.keystore.key']],
+]);
+
 /** Maps rpk's connection options that are not accepted as aliases to the property that the user should set instead. */
 const rpkNames: ReadonlyMap<string, string> = new Map([
   ['user', 'sasl.username'],
@@ -154,7 +172,11 @@ export function knownProperties(given: ReadonlyMap<string, string>, origin: stri
  * the CLI reads. Throws UsageError for an unresolved reference, which could otherwise be sent as the password.
  */
 export function effectiveProperties(sources: readonly KnownProperties[], from: ProviderSources): Map<string, string> {
-  const properties = new Map(sources.flatMap((source) => [...source.properties]));
+  const properties = new Map<string, string>();
+  for (const source of sources) {
+    for (const name of source.properties.keys().flatMap((key) => replacedNames.get(key) ?? [])) properties.delete(name);
+    for (const [name, value] of source.properties) properties.set(name, value);
+  }
   const providers = new ConfigProviders(new Map(properties), from);
   const usesOAuth = /oauthbearer/i.test(properties.get('sasl.mechanism') ?? '');
   const oauthNames = usesOAuth ? [...properties.keys()].filter(isOAuthProperty) : [];

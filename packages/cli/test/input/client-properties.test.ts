@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { UsageError } from '../../src/failure.ts';
+import { effectiveProperties, knownProperties } from '../../src/input/client-properties.ts';
 import { connectionSettings, type ConnectionSettings } from '../../src/settings.ts';
 
 function settings(properties: readonly string[], env: Record<string, string> = {}): ConnectionSettings {
@@ -151,4 +152,24 @@ test('quotes around a value are removed, except around credentials, where they c
   ]);
   assert.deepEqual([bootstrap, client.sasl], ['a:1', { mechanism: 'PLAIN', username: 'u', password: '"p"' }]);
   assert.deepEqual(warnings, ['--command-property: the quotes around sasl.password are part of its value']);
+});
+
+test('a later source replaces a login, a certificate or a truststore that an earlier one gives in another form', () => {
+  const merged = (...sources: Record<string, string>[]) =>
+    Object.fromEntries(
+      effectiveProperties(
+        sources.map((source) => knownProperties(new Map(Object.entries(source)), 'a file')),
+        { env: {}, readFile: () => '' },
+      ),
+    );
+  const jaas = { 'sasl.jaas.config': 'PlainLoginModule required username="admin" password="a";' };
+  const pair = { 'sasl.username': 'alice', 'sasl.password': 'b' };
+  const pem = { 'ssl.keystore.certificate.chain': 'admin', 'ssl.keystore.key': 'admin' };
+  const files = { 'ssl.certificate.location': 'alice.pem', 'ssl.key.location': 'alice.key' };
+  const store = { 'ssl.keystore.location': 'alice.p12' };
+  const trust = [{ 'ssl.truststore.certificates': 'old' }, { 'ssl.truststore.location': 'new.pem' }] as const;
+  for (const [earlier, later] of [[jaas, pair], [pem, files], [files, pem], [pem, store], [files, store], trust] as const)
+    assert.deepEqual(merged(earlier, later), later);
+  assert.deepEqual(merged({ 'sasl.username': 'alice' }, { 'sasl.password': 'b' }), pair);
+  assert.deepEqual(merged({ ...jaas, ...pair }), { ...jaas, ...pair });
 });

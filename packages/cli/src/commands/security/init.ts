@@ -2,6 +2,7 @@
  * `jackdaw security init`: generates a certificate authority, broker certificates, an initial user, and matching broker and
  * client configs.
  */
+import { isIPv6 } from 'node:net';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { randomClusterId } from '../../cluster-id.ts';
@@ -103,10 +104,13 @@ function expectUserName(name: string): void {
 }
 
 function expectHosts(hosts: readonly string[]): void {
-  const wrong = hosts.find(
-    (host) => !/^([A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?|[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*)$/.test(host),
-  );
-  if (wrong !== undefined) throw new UsageError(`--host: "${wrong}" is not a valid host name or IP address`);
+  const wrong = hosts.find((host) => !/^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/.test(host) && !isIPv6(host));
+  if (wrong !== undefined) {
+    throw new UsageError(
+      `--host: "${wrong}" is not a valid host name or IP address`,
+      `leave out the port. The brokers get ports ${kafkaPort} and ${controllerPort}, which you can change in the generated files`,
+    );
+  }
   const repeatedHost = hosts.find((host, i) => hosts.indexOf(host) !== i);
   if (repeatedHost === undefined) return;
   throw new UsageError(
