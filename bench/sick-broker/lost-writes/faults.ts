@@ -11,7 +11,7 @@ export interface Fault {
   readonly title: string;
   /** How many seconds of one partition's writes Jackdaw may lose. Defaults to none. */
   readonly allowedLossSeconds?: number;
-  /** Whether leaders move only on request. `acks=all` producers then run too, and duplicates count as a failure. */
+  /** Whether leaders move only on request. `acks=all` producers then run too, and no record may be stored twice. */
   readonly isPlanned?: boolean;
   /** Resolves when the fault is to be healed. */
   readonly run: (scene: Scene) => Promise<void>;

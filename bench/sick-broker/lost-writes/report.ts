@@ -27,13 +27,10 @@ export async function reportLostWrites({ only, sides, checkout, out }: ReportOpt
   });
 }
 
-/** One for each of the six stops, because a send that crosses the closing of its connection is stored (`kafkajs-forward`). */
-const maxKafkajsDuplicates = 6;
-
 /** Kafka is only the reference, and has no goals. */
 function hasPassed(writers: readonly WriterResult[], { allowedLossSeconds = 0, isPlanned }: Fault, side: SideName): boolean {
-  const meetsGoal = ({ client, lostSeconds, duplicates }: WriterResult): boolean =>
-    lostSeconds <= allowedLossSeconds && (isPlanned !== true || duplicates <= (client === 'kafkajs' ? maxKafkajsDuplicates : 0));
+  const meetsGoal = ({ lostSeconds, duplicates }: WriterResult): boolean =>
+    lostSeconds <= allowedLossSeconds && (isPlanned !== true || duplicates === 0);
   return side === 'kafka' || writers.every(meetsGoal);
 }
 
