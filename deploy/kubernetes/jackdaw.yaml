@@ -175,7 +175,7 @@ data:
   installed.sh: |
     installed_replicas=3
     installed_voters=3
-    installed_pods=pods-9a6916ff2983
+    installed_pods=pods-4dca36d01768
     installed_separate_nodes=false
     installed_restore_mode=false
     installed_links=none
