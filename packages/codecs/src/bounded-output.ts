@@ -7,7 +7,7 @@
 import { DecompressedTooLargeError, type CodecId } from '@jackdaw/protocol';
 
 const minCapacityBytes = 4096;
-/** An outgrown buffer of this size is freed at once. Left to the garbage collector, they would add up to more than the output. */
+/** Outgrown buffers of at least this size are freed at once, because together they can be larger than the output. */
 const minFreedBytes = 1024 * 1024;
 
 let reused: Buffer | null = null;

@@ -36,7 +36,7 @@ const aliases: ReadonlyMap<string, string> = new Map([
 
 /**
  * A login, a certificate and a truststore can each be written in several ways. This maps a property to the others that it
- * replaces in earlier sources, so that a user's file never logs in with the credentials of the profile.
+ * replaces in earlier sources, so that a user's password or certificate overrides the profile's.
  */
 const replacedNames: ReadonlyMap<string, readonly string[]> = new Map([
   ['sasl.username', ['sasl.jaas.config']],

@@ -57,7 +57,7 @@ const leadershipErrors: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_F
 const inFlightMs = 100;
 /** How long a stopping broker waits for the producers to close their side, and for the last forwarded writes. */
 const drainTimeoutMs = 2_000;
-/** Before that, it waits this long for a gap between a producer's requests, because one that gets no response is sent again. */
+/** How long a stopping broker waits for a producer to have no request in flight, because kafkajs would retry that request. */
 const maxGapWaitMs = 500;
 const drainPollMs = 2;
 
