@@ -7,6 +7,7 @@
  */
 import { ConfigProviders, isOAuthProperty, type ProviderSources } from '@jackdaw/client/security';
 import { UsageError } from '../failure.ts';
+import { applyJaasPrecedence, assertionNames } from './jaas-precedence.ts';
 import { findTypoTarget } from './suggest.ts';
 
 /** The properties that the CLI reads. */
@@ -35,12 +36,12 @@ const aliases: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * A login, a certificate and a truststore can each be written in several ways. This maps a property to the others that it
- * replaces in earlier sources, so that a user's password or certificate overrides the profile's.
+ * A credential or a truststore can be written in several ways. This maps a property to the others that it replaces in earlier
+ * sources, so that a user's secret or certificate overrides the profile's.
  */
 const replacedNames: ReadonlyMap<string, readonly string[]> = new Map([
-  ['sasl.username', ['sasl.jaas.config']],
-  ['sasl.password', ['sasl.jaas.config']],
+  ['sasl.oauthbearer.client.credentials.client.secret', assertionNames],
+  ['sasl.oauthbearer.assertion.claim.iss', ['sasl.oauthbearer.assertion.file']],
   ['ssl.truststore.location', ['ssl.truststore.certificates']],
   [
     'ssl.keystore.location',
@@ -177,6 +178,7 @@ export function effectiveProperties(sources: readonly KnownProperties[], from: P
     for (const name of source.properties.keys().flatMap((key) => replacedNames.get(key) ?? [])) properties.delete(name);
     for (const [name, value] of source.properties) properties.set(name, value);
   }
+  const sourceIndexOf = (name: string): number => sources.findLastIndex((source) => source.properties.has(name));
   const providers = new ConfigProviders(new Map(properties), from);
   const usesOAuth = /oauthbearer/i.test(properties.get('sasl.mechanism') ?? '');
   const oauthNames = usesOAuth ? [...properties.keys()].filter(isOAuthProperty) : [];
@@ -185,11 +187,9 @@ export function effectiveProperties(sources: readonly KnownProperties[], from: P
     if (text === undefined) continue;
     const resolved = providers.resolve(text);
     if (resolved.ok) properties.set(name, resolved.value);
-    else {
-      const origin = sources.findLast((source) => source.properties.has(name))?.origin ?? '';
-      throw new UsageError(`${origin}: ${name}: ${resolved.error}`);
-    }
+    else throw new UsageError(`${sources[sourceIndexOf(name)]?.origin}: ${name}: ${resolved.error}`);
   }
+  applyJaasPrecedence(properties, sourceIndexOf);
   return properties;
 }
 

@@ -6,6 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { clientSecurity } from '@jackdaw/client/security';
 import { UsageError } from '../../src/failure.ts';
 import { effectiveProperties, knownProperties } from '../../src/input/client-properties.ts';
 import { connectionSettings, type ConnectionSettings } from '../../src/settings.ts';
@@ -154,22 +155,48 @@ test('quotes around a value are removed, except around credentials, where they c
   assert.deepEqual(warnings, ['--command-property: the quotes around sasl.password are part of its value']);
 });
 
-test('a later source replaces a login, a certificate or a truststore that an earlier one gives in another form', () => {
-  const merged = (...sources: Record<string, string>[]) =>
-    Object.fromEntries(
-      effectiveProperties(
-        sources.map((source) => knownProperties(new Map(Object.entries(source)), 'a file')),
-        { env: {}, readFile: () => '' },
-      ),
-    );
-  const jaas = { 'sasl.jaas.config': 'PlainLoginModule required username="admin" password="a";' };
-  const pair = { 'sasl.username': 'alice', 'sasl.password': 'b' };
+function merged(...sources: Record<string, string>[]) {
+  const known = sources.map((source) => knownProperties(new Map(Object.entries(source)), 'a file'));
+  return Object.fromEntries(effectiveProperties(known, { env: {}, readFile: () => '' }));
+}
+
+const jaasWith = (options: string) => ({ 'sasl.jaas.config': `LoginModule required ${options};` });
+
+test('a later source replaces the user name or password that an earlier one gives in another form', () => {
+  const loginOf = (...sources: Record<string, string>[]) =>
+    clientSecurity(new Map(Object.entries(merged({ 'security.protocol': 'SASL_PLAINTEXT' }, ...sources)))).sasl;
+  const plain = (username: string, password: string) => ({ mechanism: 'PLAIN', username, password });
+  const [admin, alice] = [jaasWith('username="admin" password="a"'), { 'sasl.username': 'alice', 'sasl.password': 'b' }];
+  assert.deepEqual(loginOf(admin, alice), plain('alice', 'b'));
+  assert.deepEqual(loginOf(alice, admin), plain('admin', 'a'));
+  assert.deepEqual(loginOf({ ...admin, ...alice }), plain('admin', 'a'));
+  assert.deepEqual(loginOf(jaasWith('username="t" password="h" tokenauth=true'), alice), plain('alice', 'b'));
+  assert.deepEqual(loginOf(admin, { 'sasl.password': 'new' }), plain('admin', 'new'));
+  assert.deepEqual(loginOf(jaasWith('username="a\\"b"'), { 'sasl.password': 'new' }), plain('a"b', 'new'));
+  assert.throws(() => loginOf(jaasWith('username='), alice), /sasl\.jaas\.config: line 1/);
+});
+
+test("a later source replaces an OAuth client's credentials that an earlier one gives in another form", () => {
+  const properties = {
+    'sasl.oauthbearer.client.credentials.client.id': 'admin',
+    'sasl.oauthbearer.client.credentials.client.secret': 'a',
+    'sasl.oauthbearer.scope': 'all',
+  };
+  const jaas = jaasWith('clientId="app" clientSecret="b" scope="read"');
+  const assertion = { 'sasl.oauthbearer.assertion.file': 'admin.jwt' };
+  assert.deepEqual(merged(properties, jaas), jaas);
+  assert.deepEqual(merged(jaas, properties), { ...jaasWith(''), ...properties });
+  assert.deepEqual(merged(assertion, jaas), jaas);
+  assert.deepEqual(merged(assertion, properties), properties);
+  const extension = jaasWith('extension_pool="p"');
+  assert.deepEqual(merged(properties, extension), { ...properties, ...extension });
+});
+
+test('a later source replaces a certificate or a truststore that an earlier one gives in another form', () => {
   const pem = { 'ssl.keystore.certificate.chain': 'admin', 'ssl.keystore.key': 'admin' };
   const files = { 'ssl.certificate.location': 'alice.pem', 'ssl.key.location': 'alice.key' };
   const store = { 'ssl.keystore.location': 'alice.p12' };
   const trust = [{ 'ssl.truststore.certificates': 'old' }, { 'ssl.truststore.location': 'new.pem' }] as const;
-  for (const [earlier, later] of [[jaas, pair], [pem, files], [files, pem], [pem, store], [files, store], trust] as const)
+  for (const [earlier, later] of [[pem, files], [files, pem], [pem, store], [files, store], trust] as const)
     assert.deepEqual(merged(earlier, later), later);
-  assert.deepEqual(merged({ 'sasl.username': 'alice' }, { 'sasl.password': 'b' }), pair);
-  assert.deepEqual(merged({ ...jaas, ...pair }), { ...jaas, ...pair });
 });
