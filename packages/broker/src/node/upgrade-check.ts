@@ -5,7 +5,7 @@
  * meta.properties, so the node itself may be running.
  */
 import { errorMessageOf, type NodeId } from '@jackdaw/base';
-import { readMetaProperties } from '@jackdaw/log';
+import { expectSameOwner, readMetaProperties } from '@jackdaw/log';
 import { droppedSettings, internalTopics, jackdawVersionFeature, MetadataImage, minJackdawLevel } from '@jackdaw/metadata';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import { controllerApis } from '../core/quorum/controller-apis.ts';
@@ -29,6 +29,7 @@ import { reportIn } from './health/peer-source.ts';
 
 export type UpgradeCheck =
   | { readonly kind: 'canJoin' }
+  | { readonly kind: 'hasForeignData'; readonly reason: string }
   | { readonly kind: 'needsRaise' }
   | { readonly kind: 'needsFullStop'; readonly node: OlderNode }
   | { readonly kind: 'needsBrokerLogin'; readonly error: OpenControllerListenerError }
@@ -46,6 +47,8 @@ export async function checkUpgrade(given: BrokerConfig, platform: Platform = sys
     const meta = given.logDirs.map((path) => readMetaProperties(platform.fs, path)).find((one) => one !== null);
     if (meta === undefined) return { kind: 'unknown', reason: `there is no data in ${given.logDirs.join(', ')}` };
     const config = withStoredIdentity(given, platform.fs);
+    const reason = describeForeignData(config, config.clusterId ?? meta.clusterId, platform);
+    if (reason !== null) return { kind: 'hasForeignData', reason };
     const logger = createLogger({ nodeId: config.nodeId, level: 'silent', format: 'json' });
     const log = new BrokerLog(new Loggers(logger), { clock: platform.clock, timers: platform.scheduler });
     security = new BrokerSecurity(config, platform, log);
@@ -55,6 +58,19 @@ export async function checkUpgrade(given: BrokerConfig, platform: Platform = sys
   } finally {
     security?.close();
   }
+}
+
+/** Returns the error with which the node would reject a log directory of another node or cluster. */
+function describeForeignData({ logDirs, nodeId }: BrokerConfig, clusterId: string, { fs }: Platform): string | null {
+  for (const path of logDirs) {
+    const meta = readMetaProperties(fs, path);
+    try {
+      if (meta !== null) expectSameOwner(path, meta, { clusterId, nodeId });
+    } catch (error) {
+      return errorMessageOf(error);
+    }
+  }
+  return null;
 }
 
 async function askCluster(

@@ -212,6 +212,18 @@ test('a unit does not leave out the voters that --instance started', async (cont
   assert.equal((await check('1')).code, 0);
 });
 
+test('check-config rejects the directory of another node or cluster', async (context) => {
+  const { directory } = await newMachine(context);
+  const run = (...args: string[]) => jackdaw(['server', ...args, '--data-dir', join(directory, 'data')]);
+  assert.equal((await run('format', '--standalone', '-t', 'abc', '--node-id', '2')).code, 0);
+  const { code, stderr } = await run('check-config', '--node-id', '3');
+  assert.match(stderr, /belongs to node 2, not to node 3/);
+  assert.equal(code, 2);
+  assert.match((await run('check-config', '--set', 'cluster.id=xyz')).stderr, /belongs to cluster abc, not to cluster xyz/);
+  assert.equal((await run('check-config', '--node-id', '2')).code, 0);
+  assert.equal((await run('check-config')).code, 0);
+});
+
 test('a unit warns about an instance whose data has disappeared', async (context) => {
   const { directory } = await newMachine(context);
   for (const [index, name] of ['data', 'data-3'].entries()) {

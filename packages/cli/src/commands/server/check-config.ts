@@ -78,6 +78,10 @@ function expectSeparateStore({ store, logDirs, metadataLogDir }: BrokerConfig): 
 }
 
 function expectNoUpgradeStep(upgrade: UpgradeCheck, { listeners }: BrokerConfig): void {
+  if (upgrade.kind === 'hasForeignData') {
+    const hint = 'correct log.dirs, or set node.id and cluster.id to the values in the meta.properties file there';
+    throw new CommandError('CONFIG', upgrade.reason, { exitCode: exitCodes.usage, hint });
+  }
   if (upgrade.kind === 'needsBrokerLogin' || upgrade.kind === 'dropsSettings')
     throw new CommandError('CONFIG', upgrade.error.message, { exitCode: exitCodes.usage, hint: upgrade.error.remedy });
   if (upgrade.kind === 'needsRaise') {
