@@ -6,6 +6,7 @@
  */
 import { abridged } from '@jackdaw/base';
 import {
+  describeConfigs,
   findKeyHolders,
   KafkaError,
   type Cluster,
@@ -42,9 +43,12 @@ export interface TombstonePlan {
 
 /** With more keys than this, the report has only the totals. */
 const maxReportedKeys = 20;
+const policyKey = 'cleanup.policy';
 
 export async function planTombstones(context: Context, cluster: Cluster, request: TombstoneRequest): Promise<TombstonePlan> {
   const { topic, keys, headers } = request;
+  if (await isUncompacted(cluster, topic))
+    context.out.warn(`${topic} is not compacted, so a tombstone removes no record from it; see docs/operate/erasure.md`);
   const byPartitioner = ({ text, encoded }: TombstoneKey) => ({ key: encoded ?? text, value: null, headers });
   const holders = request.partition === undefined && keys.length > 0 ? await search(context, cluster, request) : null;
   if (holders === null || context.signal.aborted) return { records: keys.map(byPartitioner), report: [], isIncomplete: false };
@@ -67,6 +71,12 @@ export async function planTombstones(context: Context, cluster: Cluster, request
     report: reportOf(found),
     isIncomplete: skipsAbsent || undecodedReason !== null,
   };
+}
+
+/** Returns false if the policy is unknown, because a producer may lack the permission to describe configs. */
+async function isUncompacted(cluster: Cluster, name: string): Promise<boolean> {
+  const [topic] = await describeConfigs(cluster.probing(), [{ type: 'topic', name }], { keys: [policyKey] }).catch(() => []);
+  return topic?.entries.find((entry) => entry.name === policyKey)?.value?.includes('compact') === false;
 }
 
 /** Returns null if the user may not read the topic, but the partitions are known without that. */

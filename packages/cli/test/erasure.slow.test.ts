@@ -51,6 +51,10 @@ test('a key and its value leave every replica and the backup, and other keys sta
   ]);
   await cluster.waitFor('the backup', () => Promise.resolve(filesWith(store, 'erased-value').length > 0));
 
+  await cluster.createTopic('visits');
+  const erase = (topic: string) => jackdaw(['produce', topic, '-k', 'ada', '--tombstone', '-b', cluster.bootstrapServers]);
+  assert.match((await erase('visits')).stderr, /visits is not compacted/);
+  assert.doesNotMatch((await erase('customers')).stderr, /not compacted/);
   await run('produce customers --key ada@example.com --tombstone');
   const holders = (text: string): string[] => [...filesWith(directory, text), ...filesWith(store, text)];
   const isErased = (): boolean =>

@@ -47,8 +47,8 @@ export function brokerSecurity(authority: string, own: IssuedCertificate, login:
     ['security.inter.broker.protocol', 'SASL_SSL'],
     ['sasl.enabled.mechanisms', firstMechanism],
     [`listener.name.sasl_ssl.${firstMechanism.toLowerCase()}.sasl.jaas.config`, jaasLine(login)],
-    ...certificateEntries(own, null),
-    ['ssl.truststore.type', 'PEM'],
+    ['ssl.keystore.certificate.chain', own.certificate],
+    ['ssl.keystore.key', own.key],
     ['ssl.truststore.certificates', authority],
   ];
 }

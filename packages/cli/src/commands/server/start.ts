@@ -56,8 +56,9 @@ export const command: Command = defineCommand({
         if (plan?.isShrinking === true) saveUnitState(loaded.config, { brokers: 1, voters: [] });
         void broker.whenReady.then(
           () => {
+            const [role, port] = loaded.config.roles.broker ? ['broker', broker.port] : ['controller', broker.rpcPort];
             context.out.note(
-              `broker ${broker.nodeId} is serving on port ${broker.port}, with the admin server on port ${broker.adminPort}`,
+              `${role} ${broker.nodeId} is serving on port ${port}, with the admin server on port ${broker.adminPort}`,
             );
             if (args['kafka-home'] !== undefined || context.env['JACKDAW_IMAGE']) context.out.note(kafkaReadyLine(broker.nodeId));
             if (reliesOnZooKeeper(loaded.config.view.layers.staticBroker)) context.out.warn(zooKeeperWarning);
