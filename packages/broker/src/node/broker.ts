@@ -233,8 +233,9 @@ class RunningNode implements Broker {
     const names = someNames(atRisk.map(([{ name }]) => name));
     environment.log.error(
       undefined,
-      `stopping although the followers have not confirmed ${records} records in ${names}; those written with acks=0 or acks=1 ` +
-        'may be lost. Check `jackdaw cluster restart-safe` before a stop, or raise jackdaw.handover.timeout.ms',
+      `stopping although the followers have not confirmed ${records} records in ${names}; those written with acks=0, or ` +
+        'with acks=1 under jackdaw.acks1.mode=leader, may be lost. Check `jackdaw cluster restart-safe` before a stop, ' +
+        'or raise jackdaw.handover.timeout.ms',
       { records, partitions: atRisk.length },
     );
   }

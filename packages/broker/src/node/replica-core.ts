@@ -148,7 +148,8 @@ export class ReplicaCore {
         this.shutdownDrain.onIncompleteHandover(replica, offset);
         log.warnRateLimited(
           { topic: topicName, partition, successorId, offset, logEndOffset: bounds.logEndOffset },
-          `broker ${successorId} took over before it had confirmed this leader's last records; those with acks=1 may be lost`,
+          `broker ${successorId} took over before it had confirmed this leader's last records; those written with acks=0, or ` +
+            'with acks=1 under jackdaw.acks1.mode=leader, may be lost',
         );
       },
     });

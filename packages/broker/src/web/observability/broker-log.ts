@@ -455,6 +455,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     const line = `group: ${kind.replaceAll('-', ' ')}`;
     // Every coordinator partition on this broker reports the same stall.
     if (kind === 'clock-stalled' && !this.#shouldLog(line)) return;
+    if (event.kind === 'append-failed' && !this.#shouldLog(`${line} ${event.errorCode}`)) return;
     const isRoutine = kind === 'offsets-committed' || kind === 'group-removed' || kind === 'offsets-expired';
     const isBad = kind === 'append-failed' || kind === 'clock-stalled' || kind === 'limit-reached' || kind === 'member-expired';
     const named = { ...fields, coordinatorPartition: partition };
@@ -464,6 +465,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onTransaction(event: TransactionEvent, partition: number): void {
+    if (event.kind === 'transaction-append-failed' && !this.#shouldLog(`${event.kind} ${event.errorCode}`)) return;
     const { kind, ...fields } = event;
     const isRoutine = kind === 'transaction-ended' || kind === 'ids-expired';
     const isBad = kind === 'transaction-timed-out' || kind === 'transaction-append-failed';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
-import { ApiKey } from '@jackdaw/protocol';
+import { ApiKey, ErrorCode } from '@jackdaw/protocol';
 import type { Connection } from '../../../src/core/net/connection.ts';
 import type { Logger } from '../../../src/runtime/logging/logger.ts';
 import { BrokerLog } from '../../../src/web/observability/broker-log.ts';
@@ -36,6 +36,21 @@ test('a client too old for the record format is logged with working versions, on
   clock.advance(5_000);
   log.onRejected(connection, 'Fetch v3 is not supported; the supported versions are 4 to 18', header(ApiKey.Fetch, 3));
   assert.equal(lines.length, 2);
+});
+
+test("a coordinator's failed appends are logged once per five seconds for each error", () => {
+  const { log, lines, clock } = fixture();
+  const fail = (errorCode: ErrorCode) => {
+    log.onTransaction({ kind: 'transaction-append-failed', transactionalId: 't', errorCode }, 0);
+    log.onGroup({ kind: 'append-failed', groupId: 'g', errorCode }, 0);
+  };
+  for (let i = 0; i < 3; i++) fail(ErrorCode.NOT_ENOUGH_REPLICAS);
+  assert.equal(lines.length, 2);
+  fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(lines.length, 4);
+  clock.advance(5_000);
+  fail(ErrorCode.NOT_ENOUGH_REPLICAS);
+  assert.equal(lines.length, 6);
 });
 
 test('a connection that is closed to free memory is logged as a warning, once per five seconds', () => {
