@@ -17,7 +17,10 @@ import type { Fault } from './faults.ts';
 /** The command line's options. */
 export type ReportOptions = Readonly<Partial<Record<'only' | 'sides' | 'clients' | 'checkout' | 'out', string>>>;
 
-type FaultShape = Pick<Fault, 'name' | 'brokers' | 'prepare'>;
+interface FaultShape extends Pick<Fault, 'name' | 'brokers' | 'prepare'> {
+  /** Further broker settings. A fault that has them is not run on Kafka. */
+  readonly jackdawSettings?: readonly string[];
+}
 
 export interface Result<F, M> {
   readonly side: SideName;
@@ -51,11 +54,12 @@ export async function runFaults<F extends FaultShape, M>(
   const { formatPage, outputFile } = benchmark;
   mkdirSync(dirname(outputFile), { recursive: true });
   const launch = underMisbehaviour.bind(undefined, buildMisbehaviour(makeDirectory('sick-broker')));
-  const settings = [...commonSettings, ...(benchmark.settings ?? [])];
   const results: Result<F, M>[] = [];
   for (const side of sides) {
     let cluster: FaultCluster | undefined;
-    for (const [i, fault] of faults.entries()) {
+    const ownFaults = faults.filter(({ jackdawSettings }) => side !== kafka || jackdawSettings === undefined);
+    for (const [i, fault] of ownFaults.entries()) {
+      const settings = [...commonSettings, ...(benchmark.settings ?? []), ...(fault.jackdawSettings ?? [])];
       const print = (line: string): void =>
         console.log(`[${Math.round(process.uptime())} s] ${side.name}, ${fault.name}: ${line}`);
       let hasPassed = false;
@@ -73,7 +77,7 @@ export async function runFaults<F extends FaultShape, M>(
       }
       writeFileSync(outputFile, formatPage(results));
       if (cluster === undefined) continue;
-      const next = faults[i + 1];
+      const next = ownFaults[i + 1];
       // Kafka takes long to start and warm up. Jackdaw gets a new cluster, so that no fault finds a broker on probation.
       const isReusable =
         hasPassed && side === kafka && next !== undefined && next.brokers === fault.brokers && fault.prepare === undefined;

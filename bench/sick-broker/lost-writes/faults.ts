@@ -13,13 +13,15 @@ export interface Fault {
   readonly allowedLossSeconds?: number;
   /** Whether leaders move only on request. `acks=all` producers then run too, and no record may be stored twice. */
   readonly isPlanned?: boolean;
+  /** Whether `kafkajs-forward` may store a send twice, which it prefers to losing one. */
+  readonly mayRepeatKafkajsSends?: boolean;
+  readonly jackdawSettings?: readonly string[];
   /** Resolves when the fault is to be healed. */
   readonly run: (scene: Scene) => Promise<void>;
 }
 
 /** About twice as long as the controller needs to sideline a broker. */
 const sickMs = 12_000;
-const restartsName = 'restarts';
 
 export const faults: readonly Fault[] = [
   {
@@ -44,7 +46,20 @@ export const faults: readonly Fault[] = [
     allowedLossSeconds: 0.3,
     run: lasting(4_000, (scene) => cutLinks(scene, scene.others)),
   },
-  { name: restartsName, title: 'six clean restarts, each with a preferred election', isPlanned: true, run: restartEachTwice },
+  {
+    name: 'restarts',
+    title: 'six clean restarts, each with a preferred election',
+    isPlanned: true,
+    mayRepeatKafkajsSends: true,
+    run: (scene) => restartEachTwice(scene, 'restarts'),
+  },
+  {
+    name: 'unforwarded-restarts',
+    title: "the same, without the workarounds for kafkajs's sends",
+    isPlanned: true,
+    jackdawSettings: ['jackdaw.disabled.client.workarounds=kafkajs-forward,kafkajs-resend'],
+    run: (scene) => restartEachTwice(scene, 'unforwarded-restarts'),
+  },
 ];
 
 function lasting(durationMs: number, inject: (scene: Scene) => void): Fault['run'] {
@@ -54,11 +69,11 @@ function lasting(durationMs: number, inject: (scene: Scene) => void): Fault['run
   };
 }
 
-async function restartEachTwice({ cluster }: Scene): Promise<void> {
+async function restartEachTwice({ cluster }: Scene, topic: string): Promise<void> {
   for (const nodeId of [...cluster.nodeIds, ...cluster.nodeIds]) {
     await cluster.terminate(nodeId);
     cluster.start(nodeId);
-    await cluster.waitForIsrFull(restartsName, kafka.startTimeoutMs);
+    await cluster.waitForIsrFull(topic, kafka.startTimeoutMs);
     // The broker may join the ISRs of the other topics a moment later.
     await retryUntil('every partition has its preferred leader', async () => {
       const outcomes = await electLeaders(await cluster.client(), 'preferred', null);

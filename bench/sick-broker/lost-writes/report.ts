@@ -28,9 +28,10 @@ export async function reportLostWrites({ only, sides, checkout, out }: ReportOpt
 }
 
 /** Kafka is only the reference, and has no goals. */
-function hasPassed(writers: readonly WriterResult[], { allowedLossSeconds = 0, isPlanned }: Fault, side: SideName): boolean {
-  const meetsGoal = ({ lostSeconds, duplicates }: WriterResult): boolean =>
-    lostSeconds <= allowedLossSeconds && (isPlanned !== true || duplicates === 0);
+function hasPassed(writers: readonly WriterResult[], fault: Fault, side: SideName): boolean {
+  const { allowedLossSeconds = 0, isPlanned = false, mayRepeatKafkajsSends = false } = fault;
+  const meetsGoal = ({ client, lostSeconds, duplicates }: WriterResult): boolean =>
+    lostSeconds <= allowedLossSeconds && (duplicates === 0 || !isPlanned || (mayRepeatKafkajsSends && client === 'kafkajs'));
   return side === 'kafka' || writers.every(meetsGoal);
 }
 
