@@ -79,7 +79,7 @@ function expectSeparateStore({ store, logDirs, metadataLogDir }: BrokerConfig): 
 
 function expectNoUpgradeStep(upgrade: UpgradeCheck, { listeners }: BrokerConfig): void {
   if (upgrade.kind === 'hasForeignData') {
-    const hint = 'correct log.dirs, or set node.id and cluster.id to the values in the meta.properties file there';
+    const hint = 'correct node.id, cluster.id or log.dirs, or use an empty directory for a new node';
     throw new CommandError('CONFIG', upgrade.reason, { exitCode: exitCodes.usage, hint });
   }
   if (upgrade.kind === 'needsBrokerLogin' || upgrade.kind === 'dropsSettings')
