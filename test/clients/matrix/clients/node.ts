@@ -29,7 +29,7 @@ export const platformatic: Client = {
     {
       version: '1.11.0',
       year: 2025,
-      lacks: { gzip: failsWithKafkaToo, snappy: failsWithKafkaToo, lz4: failsWithKafkaToo, groups: failsWithKafkaToo },
+      lacks: Object.fromEntries(['gzip', 'snappy', 'lz4', 'zstd', 'groups'].map((feature) => [feature, failsWithKafkaToo])),
     },
     { version: '1.20.0', year: 2025, lacks: { groups: failsWithKafkaToo } },
     { version: '1.35.0', year: 2026, isInSlice: true, lacks: { transactions: failsWithKafkaToo } },

@@ -9,7 +9,8 @@ const { CompressionTypes, CompressionCodecs, ConfigResourceTypes, Kafka, logLeve
 const maxInflatedBytes = 64 << 20;
 const firstMs = 1_700_000_000_000;
 const { ca = '', ...user } = login ?? { username: '', password: '' };
-const secured = { ssl: { ca: [ca] }, sasl: { mechanism: 'scram-sha-512' as const, ...user } };
+// Old versions of kafkajs send the broker's IP address as the TLS server name, which Node.js rejects. An empty name sends none.
+const secured = { ssl: { ca: [ca], servername: '' }, sasl: { mechanism: 'scram-sha-512' as const, ...user } };
 const kafka = new Kafka({ brokers: [...bootstrap], logLevel: logLevel.NOTHING, ...(login === null ? {} : secured) });
 const admin = kafka.admin();
 const open = new Set<{ disconnect(): Promise<void> }>([admin]);

@@ -3,11 +3,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
@@ -125,11 +127,13 @@ func transactions(topic string) error {
 	); err != nil {
 		return err
 	}
-	newer := must(newClient(kgo.TransactionalID(topic), kgo.DefaultProduceTopic(topic)))
+	newer, err := takeOver(topic)
+	if err != nil {
+		return err
+	}
 	defer newer.Close()
 	var read []*kgo.Record
 	return first(
-		newer.BeginTransaction,
 		func() error { return newer.ProduceSync(ctx, kgo.StringRecord("newer")).FirstErr() },
 		func() error {
 			return expect("the older producer to be fenced", older.Client().EndTransaction(ctx, kgo.TryCommit) != nil)
@@ -151,6 +155,21 @@ func transactions(topic string) error {
 			})
 		},
 	)
+}
+
+// takeOver begins a transaction with an id that another producer is using. While the broker aborts that producer's transaction,
+// it may return CONCURRENT_TRANSACTIONS. Version 1.6 treats this as fatal, so an application has to create another client.
+func takeOver(id string) (client *kgo.Client, err error) {
+	err = until("the abort of the earlier transaction", func() (bool, error) {
+		client = must(newClient(kgo.TransactionalID(id), kgo.DefaultProduceTopic(id)))
+		err := client.BeginTransaction()
+		if errors.Is(err, kerr.ConcurrentTransactions) {
+			client.Close()
+			return false, nil
+		}
+		return true, err
+	})
+	return client, err
 }
 
 func newSession(topic, source string) (*kgo.GroupTransactSession, error) {
