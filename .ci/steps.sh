@@ -240,8 +240,9 @@ step "all clients with TLS and SASL: Java" 25 program $matrix --secure --only ja
 step "all clients with TLS and SASL: the others" 25 program $matrix --secure \
   --only confluent-kafka,kafka-python,kafkajs,franz-go,sarama
 
-suite weekly_user "npm test as on a developer's machine: without root, in a path with spaces and accents"
+suite weekly_user "npm test as on a developer's machine: without root, in a path with spaces and accents, on an older Node.js"
 step "npm test as an ordinary user" 20 bash test/install/as-user.sh npm test
+step "npm test on the oldest supported Node.js" 20 bash test/install/on-oldest-node.sh npm test
 
 suite weekly_seeds 'enough simulator seeds to require every coverage point'
 step "simulator: 5,000 seeds" 300 program $sim --seeds 5000 --first-seed $((first_seed + 1000)) $(checkpoint --resume seeds.json)

@@ -11,7 +11,7 @@ expect_registry() {
     skip "npm's registry cannot be reached: $(head -n 1 "$work/view.log")"
 }
 
-# with_node MAJOR: installs that Node.js version with its license, and puts it first on the PATH.
+# with_node VERSION: installs that Node.js version with its license, and puts it first on the PATH.
 with_node() {
   local prefix=$work/node-$1 name
   mkdir "$prefix"

@@ -52,7 +52,7 @@ expect_heap_to_fit_memory() {
   ' "$(dirname "$(realpath "$jackdaw")")/heap-limit.js"
 }
 
-# expect_old_node_rejected MAJOR: the launcher must explain the problem before it loads code that this version cannot run.
+# expect_old_node_rejected VERSION: the launcher must explain the problem before it loads code that this version cannot run.
 expect_old_node_rejected() (
   with_node "$1"
   if "$jackdaw" --version 2> "$work/old-node.log"; then return 1; fi
@@ -86,7 +86,7 @@ jackdaw=$work/from-file/bin/jackdaw
 use 'npm install -g PACKAGE-FILE'
 expect_declarations "$work/from-file/lib/node_modules/jackdaw"
 expect_heap_to_fit_memory
-for major in 20 24; do expect_old_node_rejected $major; done
+for version in 20 24 26.0; do expect_old_node_rejected $version; done
 
 # Install the committed tree. npm cannot clone from a shallow repository.
 git clone --quiet "file://$root" "$work/repository" 2> "$work/clone.log" ||

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Launcher for the jackdaw command, whose sources are in ../src and are bundled into ../dist. This directory uses CommonJS
 // because Node's ES module loader takes 10 ms to start.
-expectVersion(26);
+expectVersion(26, 1);
 const { loadCli, machineMemoryBytes } = require('./bundle.js');
 
 // The fsyncs of one log directory may occupy a third of libuv's threads, and so may its reads (see DiskMonitor). The default pool
@@ -19,12 +19,14 @@ function hasSmallDataLimit() {
 }
 
 /**
- * The rest would fail with a stack. So this file keeps to what old versions can read.
+ * Older versions would fail with a stack trace, or miss that a disk is full. This file keeps to the syntax that they can read.
  * @param {number} major
+ * @param {number} minor
  */
-function expectVersion(major) {
-  if (parseInt(process.versions.node, 10) >= major) return;
-  process.stderr.write(`error: OLD_NODE: jackdaw needs Node.js ${major} or newer, and this is ${process.versions.node}
+function expectVersion(major, minor) {
+  const [actualMajor = 0, actualMinor = 0] = process.versions.node.split('.').map(Number);
+  if (actualMajor > major || (actualMajor === major && actualMinor >= minor)) return;
+  process.stderr.write(`error: OLD_NODE: jackdaw needs Node.js ${major}.${minor} or newer, and this is ${process.versions.node}
 hint: https://nodejs.org has newer ones\n`);
   process.exit(1);
 }

@@ -38,10 +38,16 @@ test('help COMMAND equals COMMAND --help, and every example parses', async () =>
 
 test('an unsupported Node version gives an error message instead of a stack trace', () => {
   const bin = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
-  const code = `Object.defineProperty(process, 'versions', { value: { node: '25.9.0' } }); require(${JSON.stringify(bin)});`;
-  const { status, stderr } = spawnSync(process.execPath, ['--eval', code], { encoding: 'utf8' });
-  assert.equal(status, 1);
-  assert.match(stderr, /^error: OLD_NODE: jackdaw needs Node.js 26 or newer, and this is 25.9.0\nhint: .*\n$/);
+  const runOn = (node: string) => {
+    const code = `Object.defineProperty(process.versions, 'node', { value: '${node}' }); require(${JSON.stringify(bin)});`;
+    return spawnSync(process.execPath, ['--eval', code, 'jackdaw', 'version'], { encoding: 'utf8' });
+  };
+  for (const node of ['25.9.0', '26.0.0']) {
+    const { status, stderr } = runOn(node);
+    assert.equal(status, 1);
+    assert.match(stderr, new RegExp(`^error: OLD_NODE: jackdaw needs Node.js 26.1 or newer, and this is ${node}\nhint: .*\n$`));
+  }
+  for (const node of ['26.1.0', '26.10.0', '27.0.0']) assert.equal(runOn(node).status, 0, node);
 });
 
 test('every command in the manifest can be loaded', async () => {
