@@ -68,9 +68,13 @@ export class Machines {
     return { code, output, stdout: child.stdout };
   }
 
-  /** Repeats a command until it succeeds and prints the expected text, as an operator would while the cluster settles. */
+  /**
+   * Repeats a command until it succeeds and prints the expected text, as an operator would while the cluster settles. Fails at
+   * once, with the broker's output, if a broker has exited by itself.
+   */
   until(command: string, expected = /^/): Promise<string> {
     const attempt = async (): Promise<string> => {
+      for (const broker of this.#brokers.values()) broker.expectAlive();
       const { code, output, stdout } = await this.run(1, command);
       assert.ok(code === 0 && expected.test(output), output);
       return stdout;
@@ -85,6 +89,7 @@ export class Machines {
 
   async kill(...ids: number[]): Promise<void> {
     await Promise.all(ids.map((id) => (this.#brokers.get(id) ?? assert.fail(`broker ${id} was not started`)).stop('SIGKILL')));
+    for (const id of ids) this.#brokers.delete(id);
   }
 
   /** Adds lines to the configuration of all nodes. */

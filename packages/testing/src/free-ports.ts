@@ -2,9 +2,10 @@
  * Allocates ports for a cluster whose brokers must know each other's ports before they listen.
  *
  * The ports are below the kernel's ephemeral range, so that an outgoing connection cannot take a stopped broker's port. Test
- * files run in parallel in independent processes, so a cluster claims a block of ports by listening on the first one. That
- * claim is released however the process ends.
+ * files run in parallel in independent processes, so a cluster claims a block of ports by listening on the first one, and a
+ * single port is claimed by binding its UDP counterpart. A claim is released however the process ends.
  */
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
@@ -15,20 +16,18 @@ const highest = 32_000;
 const blockSize = 16;
 const maxTries = 1_000;
 
-/** Returns `count` distinct ports that are currently free on 127.0.0.1. Each is held until all are found, to avoid duplicates. */
+/** Returns `count` TCP ports that are free on 127.0.0.1. No other call, in any process, returns them until this process exits. */
 export async function freePorts(count: number): Promise<number[]> {
-  const held = new Map<number, Server>();
-  try {
-    for (let tries = 0; held.size < count; tries++) {
-      if (tries >= maxTries) throw new Error(`found only ${held.size} of ${count} free ports in ${maxTries} tries`);
-      const port = randomFrom(lowest, lowestBlock);
-      const server = held.has(port) ? undefined : await tryListen(port);
-      if (server !== undefined) held.set(port, server);
-    }
-  } finally {
-    await Promise.all([...held.values()].map(close));
+  const ports: number[] = [];
+  for (let tries = 0; ports.length < count; tries++) {
+    if (tries >= maxTries) throw new Error(`found only ${ports.length} of ${count} free ports in ${maxTries} tries`);
+    const port = randomFrom(lowest, lowestBlock);
+    const server = (await tryClaim(port)) ? await tryListen(port) : undefined;
+    if (server === undefined) continue;
+    await close(server);
+    ports.push(port);
   }
-  return [...held.keys()];
+  return ports;
 }
 
 export interface ClaimedPorts {
@@ -71,5 +70,17 @@ async function tryListen(port: number): Promise<Server | undefined> {
     return server.unref();
   } catch {
     return undefined;
+  }
+}
+
+/** Binds the UDP port with this number for the life of the process, which leaves the TCP port free for a broker. */
+async function tryClaim(port: number): Promise<boolean> {
+  const socket = createSocket('udp4').unref();
+  try {
+    await once(socket.bind(port, '127.0.0.1'), 'listening');
+    return true;
+  } catch {
+    socket.close();
+    return false;
   }
 }
