@@ -3,9 +3,8 @@
  *
  * The ports are below the kernel's ephemeral range, so that an outgoing connection cannot take a stopped broker's port. Test
  * files run in parallel in independent processes, so a cluster claims a block of ports by listening on the first one, and a
- * single port is claimed by binding its UDP counterpart. A claim is released however the process ends.
+ * single port is claimed by listening on its counterpart in a lower range. A claim is released however the process ends.
  */
-import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
@@ -14,6 +13,8 @@ const lowest = 20_000;
 const lowestBlock = 26_000;
 const highest = 32_000;
 const blockSize = 16;
+/** How far a single port is above the port that claims it. */
+const claimOffset = 10_000;
 const maxTries = 1_000;
 
 /** Returns `count` TCP ports that are free on 127.0.0.1. No other call, in any process, returns them until this process exits. */
@@ -22,7 +23,7 @@ export async function freePorts(count: number): Promise<number[]> {
   for (let tries = 0; ports.length < count; tries++) {
     if (tries >= maxTries) throw new Error(`found only ${ports.length} of ${count} free ports in ${maxTries} tries`);
     const port = randomFrom(lowest, lowestBlock);
-    const server = (await tryClaim(port)) ? await tryListen(port) : undefined;
+    const server = (await tryListen(port - claimOffset)) && (await tryListen(port));
     if (server === undefined) continue;
     await close(server);
     ports.push(port);
@@ -70,17 +71,5 @@ async function tryListen(port: number): Promise<Server | undefined> {
     return server.unref();
   } catch {
     return undefined;
-  }
-}
-
-/** Binds the UDP port with this number for the life of the process, which leaves the TCP port free for a broker. */
-async function tryClaim(port: number): Promise<boolean> {
-  const socket = createSocket('udp4').unref();
-  try {
-    await once(socket.bind(port, '127.0.0.1'), 'listening');
-    return true;
-  } catch {
-    socket.close();
-    return false;
   }
 }
