@@ -1,8 +1,8 @@
 /**
  * Splits a TCP byte stream into Kafka frames: a 4-byte big-endian length followed by that many bytes.
  *
- * A frame within one chunk is returned as a view; only a frame that spans chunks is copied. The length is checked first, so
- * that a peer cannot force an arbitrarily large allocation.
+ * A frame within one chunk is returned as a view; only a frame that spans chunks is copied. Its buffer grows with the bytes that
+ * arrive, so a peer cannot force a large allocation by announcing a large frame.
  */
 import { ConnectionError } from './errors.ts';
 
@@ -10,7 +10,9 @@ import { ConnectionError } from './errors.ts';
 export const maxFrameBytes = 512 * 1024 * 1024;
 
 /** The most that is allocated for a frame before its bytes arrive. */
-const maxFirstAllocationBytes = 64 * 1024 * 1024;
+const maxFirstAllocationBytes = 4 * 1024 * 1024;
+/** The factor is large, so that a full fetch response outgrows its buffer only once. */
+const growthFactor = 16;
 const prefixBytes = 4;
 const noBytes = Buffer.alloc(0);
 
@@ -80,7 +82,7 @@ export class FrameDecoder {
     }
     const end = this.#received + part.length;
     if (end > this.#frame.length) {
-      const grown = Buffer.allocUnsafe(Math.min(this.#length, Math.max(maxFirstAllocationBytes, 2 * end)));
+      const grown = Buffer.allocUnsafe(Math.min(this.#length, Math.max(maxFirstAllocationBytes, growthFactor * end)));
       this.#frame.copy(grown, 0, 0, this.#received);
       this.#frame = grown;
     }

@@ -45,3 +45,17 @@ test('an oversized frame length is rejected before anything is buffered', () => 
   assert.throws(() => new FrameDecoder('h:1').push(tooLong), /h:1 sent a frame/);
   assert.throws(() => new FrameDecoder('h:1').push(Buffer.from('HTTP/1.1 400')), /does not speak Kafka/);
 });
+
+test('the buffer of a large frame grows with the bytes that arrive', () => {
+  const body = Buffer.alloc(70 << 20, 'a pattern of 23 letters');
+  const stream = frameOf(body);
+  const decoder = new FrameDecoder('test');
+  const before = process.memoryUsage().arrayBuffers;
+  assert.deepEqual([...decoder.push(stream.subarray(0, 5)), ...decoder.push(stream.subarray(5, 6))], []);
+  const allocated = process.memoryUsage().arrayBuffers - before;
+  assert.ok(allocated < 5 << 20, `${allocated} bytes`);
+  const frames: Buffer[] = [];
+  for (let at = 6; at < stream.length; at += 65_536) frames.push(...decoder.push(stream.subarray(at, at + 65_536)));
+  assert.equal(frames.length, 1);
+  assert.ok(frames[0]?.equals(body));
+});
