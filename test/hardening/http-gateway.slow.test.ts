@@ -43,17 +43,18 @@ function post(path: string, body: string, length = body.length): string {
 
 test('pathological JSON bodies are handled quickly and do not block other clients', async () => {
   const list = (item: string, count: number): string => `[${Array.from({ length: count }, () => item).join(',')}]`;
-  const values = [
-    list('[]', 300_000),
-    list('{}', 300_000),
-    '['.repeat(900_000),
-    `"${'\\"'.repeat(900_000)}"`,
-    list('1e9', 300_000),
-  ];
-  for (const value of values) {
+  const cases = [
+    [list('[]', 300_000), 200],
+    [list('{}', 300_000), 200],
+    ['['.repeat(900_000), 400],
+    // These two are parsed, but their records exceed max.message.bytes.
+    [`"${'\\"'.repeat(900_000)}"`, 413],
+    [list('1e9', 300_000), 413],
+  ] as const;
+  for (const [value, status] of cases) {
     const response = http.request('POST', '/topics/small', { body: `{"records":[{"value":${value}}]}`, type: jsonRecords });
     await broker.expectServing();
-    assert.ok([200, 400].includes((await response).status));
+    assert.equal((await response).status, status, value.slice(0, 20));
   }
   const many = `{"records":${list('{}', 100_000)}}`;
   assert.equal(await http.errorOf('POST', '/topics/small', { body: many, type: jsonRecords }), '413 413');
