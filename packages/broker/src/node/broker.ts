@@ -25,6 +25,7 @@ import { loneBrokerHandlers } from './broker-login-guard.ts';
 import { withCheckedPeers } from '../runtime/rpc/checked-peers.ts';
 import { highWatermark } from '../core/storage/maintenance.ts';
 import { NodeEnvironment } from './environment.ts';
+import { coordinatorClock } from './coordinators.ts';
 import { NeedForClients } from './needed-for-clients.ts';
 import { ReadinessDelay } from './readiness-delay.ts';
 import { memoryWarningsOf } from '../runtime/platform/broker-limits.ts';
@@ -398,6 +399,7 @@ function portsOptions(parts: NodeParts, foreignQuorum: ForeignQuorumCheck): Port
     onConnectionsFull: (reason) => parts.outcomes.onConnectionsFull(reason),
     onRpcBound: (port) => core.onBound(port),
     clients: {
+      clock: coordinatorClock(environment.platform, parts.logManager),
       memory: services.responseMemory,
       handler: dispatcher,
       connectionRateOf: (address) => services.quotas.connectionRateOf(address),

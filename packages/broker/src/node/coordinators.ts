@@ -2,7 +2,7 @@
  * Creates a broker's coordinators and their shared dependencies. To add a kind of coordinator, add an entry here, a folder for
  * its service, and a line in the metadata package's `coordinatorTopics`.
  */
-import type { Limits } from '@jackdaw/base';
+import type { Clock, Limits } from '@jackdaw/base';
 import { coordinatorTopics, type CoordinatorTopic, type MetadataImage } from '@jackdaw/metadata';
 import { StateMemory, type GroupEvent, type TransactionEvent } from '@jackdaw/coordinator';
 import type { LogManager } from '@jackdaw/log';
@@ -127,7 +127,7 @@ export class Coordinators implements Coordinator {
   ): Omit<CoordinatorRuntimeOptions<CoordinatorShard>, 'topicName' | 'createShard'> {
     const { config, platform, codecs, log, logManager } = this.#options;
     return {
-      clock: { monotonicMs: () => platform.clock.monotonicMs(), wallMs: () => logManager.stampWallMs() },
+      clock: coordinatorClock(platform, logManager),
       // At time 0 no offset or transactional id has expired, and a loaded transaction gets its whole timeout.
       trustedWallMs: () => (logManager.mayDeleteByAge ? logManager.trustedWallMs() : 0),
       scheduler: platform.scheduler,
@@ -152,4 +152,9 @@ export class Coordinators implements Coordinator {
     if (event.kind === 'transaction-timed-out') this.endedTransactions.timedOut++;
     this.#options.log.onTransaction(event, partition);
   }
+}
+
+/** Returns the coordinators' clock. If this node's wall clock is behind the other nodes', it shows their time. */
+export function coordinatorClock({ clock }: Platform, logManager: LogManager): Clock {
+  return { monotonicMs: () => clock.monotonicMs(), wallMs: () => logManager.stampWallMs() };
 }

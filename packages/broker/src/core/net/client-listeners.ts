@@ -1,7 +1,7 @@
 /**
  * A broker's Kafka client listeners. They are bound together at startup, and opened once the broker is ready to serve.
  */
-import { TurnScheduler, type Limits } from '@jackdaw/base';
+import { TurnScheduler, type Clock, type Limits } from '@jackdaw/base';
 import { perAddressLimits, type NumberKey } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../../runtime/config/broker-config.ts';
 import type { ListenerConfig } from '../../runtime/config/network-config.ts';
@@ -32,6 +32,8 @@ export interface ClientListenersOptions {
   readonly view: BrokerConfig['view'];
   readonly limits: Limits;
   readonly platform: Platform;
+  /** The clock of the group coordinator, which compares the times at which clients connect and disconnect with its own. */
+  readonly clock: Clock;
   readonly memory: ResponseMemory;
   readonly handler: ListenerOptions['handler'];
   readonly onRejected: (remoteAddress: string, reason: string, isFull?: boolean) => void;
@@ -151,7 +153,7 @@ function newListener(
   options: ClientListenersOptions,
   { guard, requestMemory, network }: ListenerParts,
 ): Listener {
-  const { view, platform, memory, handler, onRejected } = options;
+  const { view, platform, clock, memory, handler, onRejected } = options;
   return new Listener({
     name: config.name,
     host: config.host,
@@ -168,7 +170,7 @@ function newListener(
     maxIdleMs: view.number('connections.max.idle.ms'),
     backlog: view.number('socket.listen.backlog.size'),
     network,
-    clock: platform.clock,
+    clock,
     scheduler: platform.scheduler,
     handler: guard?.hasSasl === true ? loginGate(handler) : handler,
     guard,
