@@ -76,7 +76,9 @@ export function readMemory(log: ReadableLog, options: ReadOptions): ReadResult |
   const { fetchOffset } = options;
   if (fetchOffset < startOffset || fetchOffset > endOffset) return { kind: 'outOfRange' };
   if (fetchOffset >= Math.min(options.maxOffset, endOffset)) return emptyAt(fetchOffset);
-  return buggify('log: read past the tail cache') ? null : readTail(log, options);
+  const result = buggify('log: read past the tail cache') ? null : readTail(log, options);
+  // A mirror fills its source's offset gaps with empty batches, so the cache can hold them. Only a disk read skips them.
+  return result !== null && options.skipsEmptyBatches === true && startsWithEmptyBatch(result) ? null : result;
 }
 
 function readTail(log: ReadableLog, options: ReadOptions): ReadResult | null {
