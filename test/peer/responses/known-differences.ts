@@ -66,6 +66,12 @@ export const knownDifferences: readonly KnownDifference[] = [
     path: `results.configs(share.${end})`,
     reason: 'a setting that Kafka does not have',
   })),
+  {
+    api: 'DescribeConfigs',
+    label: 'all of a group',
+    path: 'results.configs(share.isolation.level)',
+    reason: 'share groups read only committed records by default: docs/start/coming-from-kafka.md',
+  },
   { api: 'DescribeQuorum', label: 'the metadata', path: 'topics.partitions', reason: ownQuorum },
   { api: 'Fetch', label: 'at a follower', path: 'responses.partitions', reason: noFollowerFetch },
   { api: 'Fetch', label: 'at a follower', path: 'nodeEndpoints', reason: noFollowerFetch },
