@@ -102,7 +102,13 @@ for (const [index, { resource, title, candidates }] of parts.entries()) {
       return false;
     };
     const undo = async (change: Change): Promise<void> => {
-      const error = await broker.withNewClient((client) => alter(client, resource, undoOf(change)));
+      const send = (one: Change) => broker.withNewClient((client) => alter(client, resource, one));
+      let error = await send(undoOf(change));
+      // Brokers protect the configs that a queue needs. The remedy that the error gives must work.
+      if (error?.codeName === 'POLICY_VIOLATION' && /records of queue .* jackdaw\.protected=false/.test(error.message)) {
+        const unprotect = { 'jackdaw.protected': 'false' };
+        error = (await send(unprotect)) ?? (await send(undoOf(change))) ?? (await send(undoOf(unprotect)));
+      }
       assert.equal(error?.message, undefined, `undoing ${JSON.stringify(change)}`);
     };
 
