@@ -1,12 +1,12 @@
 /**
  * Tracks which branches one execution took and how often. It reads the counters of the probes that `instrument.ts` inserts into
- * each module at load time (`hooks.ts`).
+ * the packages' modules at load time. Tests and dependencies are not instrumented.
  *
  * Hit counts are bucketed: one, two, three, and then by powers of two. Checking an execution for new coverage takes
  * microseconds. V8's block coverage took about ten milliseconds, which was too slow to check after every execution.
  */
-import { register } from 'node:module';
-import { marksName } from './instrument.ts';
+import { registerHooks } from 'node:module';
+import { instrument, marksName } from './instrument.ts';
 
 /** More than the number of probes in all packages. Probes beyond this limit are not counted. */
 const maxProbes = 65_536;
@@ -17,19 +17,22 @@ const classes = Uint8Array.from({ length: 256 }, (_, count) => {
   return 1 << Math.min(7, 1 + Math.floor(Math.log2(count)));
 });
 
-export interface HooksData {
-  /** A shared 32-bit counter of the probes allocated so far. */
-  readonly probes: SharedArrayBuffer;
-}
-
-const probes = new SharedArrayBuffer(4);
-const given = new Int32Array(probes);
+const packageModule = /\/packages\/[a-z]+\/dist\/src\/[\w./-]+\.js$/;
 const marks = new Uint8Array(maxProbes);
+let probeCount = 0;
 
 /** Enables instrumentation of the packages' modules. Must be called once per thread, before any of them is loaded. */
 export function startProbing(): void {
   Object.assign(globalThis, { [marksName]: marks });
-  register(new URL('./hooks.js', import.meta.url), { data: { probes } satisfies HooksData });
+  registerHooks({
+    load(url, context, nextLoad) {
+      const loaded = nextLoad(url, context);
+      if (!packageModule.test(url)) return loaded;
+      const { code, probes } = instrument(String(loaded.source), probeCount);
+      probeCount += probes;
+      return { ...loaded, source: code };
+    },
+  });
 }
 
 /** The new coverage from an execution: none, a new hit count for a known branch, or a new branch. */
@@ -72,6 +75,6 @@ export class Coverage {
   }
 
   #probes(): number {
-    return Math.min(maxProbes, Atomics.load(given, 0));
+    return Math.min(maxProbes, probeCount);
   }
 }
