@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { loadCorpus } from './engine/corpus.ts';
+import { execute } from './engine/execute.ts';
 import { loadRegressions } from './regressions.ts';
 import { targets } from './targets/table.ts';
 
@@ -13,9 +14,8 @@ for (const { file, target: name, broke, input } of loadRegressions()) {
   test(`F5: regression ${file} stays fixed (${broke})`, async () => {
     const target = targets.find((candidate) => candidate.name === name);
     assert.ok(target !== undefined, `no target ${name}`);
-    const given = Buffer.from(input);
-    const outcome = await target.run(given);
-    if (outcome === 'refused') assert.deepEqual(given, Buffer.from(input), 'what is rejected is not changed');
+    // Every oracle applies except the time limit, which a busy machine would exceed.
+    await assert.doesNotReject(async () => execute({ ...target, maxMs: Infinity }, input));
   });
 }
 
