@@ -97,7 +97,7 @@ export function goalText({ goal, better }: MeasuredFigure): string {
   if (goal === undefined) return '';
   const sign = better === 'more' ? '≥' : '≤';
   const parts: string[] = [];
-  if (goal.ratio !== undefined) parts.push(`${sign} ${goal.ratio} ×`);
+  if (goal.ratio !== undefined) parts.push(`${sign} ${Number(goal.ratio.toFixed(2))} ×`);
   if (goal.pageCacheRatio !== undefined) parts.push(`equally durable ${sign} ${goal.pageCacheRatio} ×`);
   if (goal.value !== undefined) parts.push(`${sign} ${goal.value}`);
   return parts.join('; ');
