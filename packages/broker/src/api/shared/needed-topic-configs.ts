@@ -64,7 +64,8 @@ export function checkNeededConfigs(
   if (removed.length > 0) {
     const values = removed.map((key) => `${key}=${overrides.get(key)}`).join(', ');
     const remedy =
-      'An AlterConfigs request removes every config that it leaves out, so include them, or use IncrementalAlterConfigs.';
+      'You can set them to other values. If your client sends AlterConfigs, which removes every config that it leaves out, ' +
+      'include them in the request.';
     return `holds ${contents}, so these configs cannot be removed: ${values}. ${remedy}`;
   }
   for (const [key, value] of Object.entries(fixed)) {
