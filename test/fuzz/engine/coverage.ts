@@ -28,7 +28,7 @@ export function startProbing(): void {
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context);
       if (!packageModule.test(url)) return loaded;
-      const { code, probes } = instrument(String(loaded.source), probeCount);
+      const { code, probes } = instrument((loaded.source as Buffer).toString(), probeCount);
       probeCount += probes;
       return { ...loaded, source: code };
     },
