@@ -170,9 +170,13 @@ export const configScenarios: readonly Scenario[] = [
       );
       await read('--describe --group wordcount');
       await read('--describe --entity-type groups');
-      await read(
-        '--describe --group wordcount --all',
-        withoutConfigs(/^share\.(delivery\.(order|paused|rate\.)|release\.)|^consumer.*offload/),
+      const sharedConfigs = withoutConfigs(/^share\.(delivery\.(order|paused|rate\.)|release\.)|^consumer.*offload/);
+      // Unlike Kafka's, our share groups read only committed records by default.
+      await read('--describe --group wordcount --all', (stdout) =>
+        sharedConfigs(stdout).replaceAll(
+          `share.isolation.level=${side.title === 'Kafka' ? 'read_uncommitted' : 'read_committed'}`,
+          'share.isolation.level=DEFAULT',
+        ),
       );
       await read('--describe --client-metrics producers');
       await write('--alter --client-metrics producers --add-config metrics=[org.apache.kafka.producer.,app.],interval.ms=5000');
