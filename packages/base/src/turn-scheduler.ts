@@ -52,11 +52,14 @@ export class TurnScheduler {
   #deadlineMs = Number.NEGATIVE_INFINITY;
   /** The number of deferred callbacks that have yet to run in the current turn or, between turns, in the next one. */
   #callbacks = 0;
-  #turn: { readonly lengthMs: number; lane: LaneName } | null = null;
+  /** The lane is the last one that has run in this turn, or `none` if the turn is only for requests. */
+  #turn: { readonly lengthMs: number; lane: LaneName | 'none' } | null = null;
   /** The step or slice that the previous callback started. */
   #running: { readonly lane: Lane; readonly owner: TurnWork['owner']; readonly startMs: number } | null = null;
   #wasUrgent = false;
   #hasAccepted = false;
+  /** Until this time, steps and slices skip every turn that follows an accepted connection. */
+  #acceptFirstUntilMs = Number.NEGATIVE_INFINITY;
   #hasRenewedDeadline = false;
 
   /** Returns the event loop's one scheduler. */
@@ -136,26 +139,38 @@ export class TurnScheduler {
       if (this.#turn === null) this.#beginTurn();
       if (this.#callbacks > 0) this.#startStepOrSlice();
     } finally {
-      if (this.#callbacks === 0) {
-        this.#turn = null;
-        this.#scheduleTurn();
-      }
+      if (this.#callbacks === 0) this.#endTurn();
     }
   };
 
   #beginTurn(): void {
+    const nowMs = this.#nowMs();
     const lengthMs = this.#hasAccepted ? acceptingTurnMs : turnMs;
+    const isForRequests = this.#hasAccepted && nowMs < this.#acceptFirstUntilMs;
     this.#hasAccepted = false;
-    this.#turn = { lengthMs, lane: 'request' };
-    this.#deadlineMs = this.#nowMs() + lengthMs;
+    this.#turn = { lengthMs, lane: isForRequests ? 'none' : 'request' };
+    this.#deadlineMs = nowMs + lengthMs;
     const { request } = this.#lanes;
     do request.shift()?.run();
     while (request.size > 0 && this.#nowMs() < this.#deadlineMs);
   }
 
+  /**
+   * Gives connecting clients as much time as the turn's steps and slices have overrun it by, up to one turn. Otherwise the last
+   * client of a burst would wait for one overrun per connection ahead of it.
+   */
+  #endTurn(): void {
+    if (this.#turn?.lane === 'step' || this.#turn?.lane === 'slice') {
+      const nowMs = this.#nowMs();
+      this.#acceptFirstUntilMs = nowMs + Math.min(nowMs - this.#deadlineMs, turnMs);
+    }
+    this.#turn = null;
+    this.#scheduleTurn();
+  }
+
   #startStepOrSlice(): void {
     const turn = this.#turn;
-    if (turn === null || turn.lane === 'slice') return;
+    if (turn === null || turn.lane === 'slice' || turn.lane === 'none') return;
     const { step, slice, urgent } = this.#lanes;
     const startMs = this.#nowMs();
     const isTimeLeft = turn.lane === 'request' || startMs < this.#deadlineMs;

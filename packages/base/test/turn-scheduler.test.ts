@@ -129,6 +129,27 @@ test('the turn after an accepted connection is short', async () => {
   assert.deepEqual(await allTurns(), ['a', 'aaaaaaaa']);
 });
 
+test('a burst of connections gets as much time as the steps have overrun, and neither starves', async () => {
+  const { loop, turns, enqueue, turn } = setUp();
+  enqueue('step', 'a', 3, 4);
+  const ran: string[] = [];
+  for (let i = 0; i < 9; i++) {
+    turns.onAccepted();
+    ran.push(await turn());
+    loop.clock.advance(1);
+  }
+  assert.deepEqual(ran, ['a', '', '', 'a', '', '', 'a', '', '']);
+});
+
+test('steps resume as soon as no client is connecting', async () => {
+  const { turns, enqueue, turn } = setUp();
+  enqueue('step', 'a', 2, 7);
+  turns.onAccepted();
+  assert.equal(await turn(), 'a');
+  turns.onAccepted();
+  assert.deepEqual([await turn(), await turn()], ['', 'a']);
+});
+
 test("a step that is longer than a turn pauses its user, so that another user's queue of short steps drains", async () => {
   const { enqueue, allTurns } = setUp();
   enqueue('step', 'a', 3, 20);
