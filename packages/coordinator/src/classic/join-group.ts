@@ -28,8 +28,10 @@ const memberIdRequiredVersion = 4;
 const nullableProtocolVersion = 7;
 
 export function joinGroup(state: ShardState, call: JoinCall): void {
-  const { request, context } = call;
-  const reply = (response: JoinGroupResponse): void => call.reply(forVersion(response, context.apiVersion));
+  const { request, context, reply: send } = call;
+  const { apiVersion } = context;
+  // The group keeps this callback even after the client has gone, so it must not refer to the request or its context.
+  const reply = (response: JoinGroupResponse): void => send(forVersion(response, apiVersion));
   const error = validateJoin(state, request);
   if (error !== ErrorCode.NONE) {
     reply(joinGroupError(error, request.memberId));
