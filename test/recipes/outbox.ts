@@ -1,5 +1,6 @@
 /** Follows the outbox recipe with the packed queue library, while relays fail before their commit and a leader is killed. */
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { install } from '../clients/matrix/run-program.ts';
 import { findSystemPostgres, startPostgres } from './postgres.ts';
@@ -67,6 +68,8 @@ export async function followOutbox(section: Section, workspace: Workspace): Prom
   await workspace.run('jackdaw queue update receipts --id-window 1ms');
   await sql(insertOrders(1));
   await failRelay();
+  // Brokers round the time of an id up to a whole second.
+  await sleep(1_100);
   workspace.serve(relay);
   await whenRelayed();
   assert.deepEqual((await queuedOrders()).slice(committed.length), [moreOrders + 3, moreOrders + 3]);

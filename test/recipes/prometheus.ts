@@ -49,7 +49,9 @@ export async function followPrometheus(section: Section, workspace: Workspace): 
     );
     return loaded;
   });
-  const selectors = rules.flatMap(({ query }) => selectorsOf(query)).filter((selector) => !isAbsentWhenHealthy(selector));
+  // These brokers have no object store. The tests of tiered storage and of the backup read those metrics.
+  const isExpected = (selector: string): boolean => !isAbsentWhenHealthy(selector) && !/^jackdaw_(tier|backup)_/.test(selector);
+  const selectors = rules.flatMap(({ query }) => selectorsOf(query)).filter(isExpected);
   for (const selector of selectors) await until(`a series for ${selector}`, async () => (await countSeries(selector)) > 0);
 
   const listAlerts = section.command('/api/v1/alerts');
