@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, request, type Server } from 'node:http';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { newAuthority, newCertificate } from '@jackdaw/client/security';
 import { jackdawBin, makeDirectory, TestProcess } from '@jackdaw/harness';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
@@ -150,7 +150,7 @@ function newBalancer(cluster: TestCluster): Server {
     const port = ports[requests++ % ports.length] ?? assert.fail('no broker is running');
     const { method, url: path, headers } = incoming;
     const forwarded = request({ host: '127.0.0.1', port, method, path, headers, agent: false }, (response) => {
-      pipeline(response, outgoing.writeHead(response.statusCode ?? 502, response.headers), () => undefined);
+      pipeline(response, outgoing.writeHead(response.statusCode ?? 502, response.headers)).catch(() => response.destroy());
     });
     incoming.pipe(forwarded.on('error', () => outgoing.destroy()));
   });
