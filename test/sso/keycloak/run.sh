@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 source .ci/commands.sh
 
-version=26.8.4
+version=26.7.3
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/jackdaw
 export KEYCLOAK_HOME=$cache/keycloak-$version
 
