@@ -24,6 +24,8 @@ export function expectMove({ name, before, after, minIsr }: MoveStep): void {
   if (early !== undefined) {
     fail('NewcomersAreInSync', `${name}: node ${early} counts as a replica, and the ISR is ${after.isr.join()}`);
   }
+  // A cancellation restores the original replicas. It also drops a replica that an earlier, replaced reassignment had added.
+  if (after.replicas.join() === before.originalReplicas.join()) return;
   const gone = own.filter((id) => !after.replicas.includes(id));
   if (gone.length === 0 || after.isr.length >= effectiveMinIsr(minIsr, after)) return;
   const left = `the ISR ${after.isr.join()} of ${after.replicas.join()}`;
