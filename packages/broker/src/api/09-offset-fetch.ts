@@ -6,7 +6,7 @@
  */
 import { pushAll, Slices } from '@jackdaw/base';
 import { isImpliedOffset, offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
-import { apis, ErrorCode, isError, type OffsetFetchRequest, type OffsetFetchResponse } from '@jackdaw/protocol';
+import { apis, ErrorCode, internalTopics, isError, type OffsetFetchRequest, type OffsetFetchResponse } from '@jackdaw/protocol';
 import type { BrokerServices } from './dispatch/broker-services.ts';
 import { coordinatorContext, type Requester } from './shared/group-requests.ts';
 import { leaderOffsetKey, leaderOffsetsOf } from './shared/leader-offsets.ts';
@@ -158,13 +158,23 @@ async function fetchGroup(
   return isError(forwarded) ? groupError(requested.group, forwarded, context.version) : forwarded;
 }
 
-function fetchLocally(broker: BrokerServices, requested: OffsetFetchOfGroup, context: Requester): Promise<GroupResponse> {
+async function fetchLocally(broker: BrokerServices, requested: OffsetFetchOfGroup, context: Requester): Promise<GroupResponse> {
+  // An exactly-once application resumes from stable offsets, and would repeat its output if a former coordinator returned them.
+  if (requested.requireStable && broker.leadership.isNeeded && !(await isStillCoordinator(broker, requested.group.groupId)))
+    return groupError(requested.group, ErrorCode.NOT_COORDINATOR, context.version);
   const shard = broker.groups.shardOf(requested.group.groupId);
   if (isError(shard)) {
     const errorCode = shard === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : shard;
-    return Promise.resolve(groupError(requested.group, errorCode, context.version));
+    return groupError(requested.group, errorCode, context.version);
   }
   return new Promise((resolve) => shard.offsetFetch(requested, coordinatorContext(broker, context), resolve));
+}
+
+async function isStillCoordinator(broker: BrokerServices, groupId: string): Promise<boolean> {
+  const partition = broker.groups.partitionOf(groupId) ?? -1;
+  const leader = broker.replicas.get(internalTopics.consumerOffsets, partition)?.leader ?? null;
+  const elr = broker.image().topicByName(internalTopics.consumerOffsets)?.partitions.get(partition)?.elr ?? [];
+  return leader !== null && broker.leadership.confirm([...leader.maximalIsr, ...elr]);
 }
 
 function groupError({ groupId, topics }: OffsetFetchOfGroup['group'], errorCode: ErrorCode, version: number): GroupResponse {

@@ -37,6 +37,7 @@ import type { UnfinishedJobs } from '../../features/share/unfinished-jobs.ts';
 import type { TelemetryService } from '../../features/telemetry/telemetry-service.ts';
 import type { UsageService } from '../../features/usage/usage-service.ts';
 import type { ProducerIds } from '../shared/producer-ids.ts';
+import type { LeadershipCheck } from '../../core/replica/leadership-check.ts';
 import type { LostPeers } from '../../core/peers/lost-peers.ts';
 import type { ClientWorkarounds } from '../../core/workarounds/client-workarounds.ts';
 import type { RequestAdmission } from './request-admission.ts';
@@ -153,6 +154,7 @@ export interface BrokerServices extends EventLoop {
   readonly timestampSearches: TimestampSearches;
   readonly workarounds: ClientWorkarounds;
   readonly lostPeers: LostPeers;
+  readonly leadership: LeadershipCheck;
   readonly producerIds: ProducerIds;
   readonly topicCreation: TopicCreation;
   readonly codecs: Codecs;

@@ -69,7 +69,7 @@ const warmUpPings = 3;
 /** A long round trip delays the hold, so it is measured again this often. The peer may only have been busy. */
 const remeasureMs = 1_000;
 /** A shorter silence cannot have cost this broker its leaderships. */
-const deposingSilenceMs = 1_000;
+export const deposingSilenceMs = 1_000;
 /** Shorter holds are routine on brokers that are busy or throttled, so they are not logged. */
 const reportAfterMs = 1_000;
 

@@ -4,15 +4,20 @@ import { ProducerIds } from '../../api/shared/producer-ids.ts';
 import { LostPeers } from '../../core/peers/lost-peers.ts';
 import { PeerClient } from '../../core/peers/peer-client.ts';
 import { ControllerClient } from '../../core/quorum/controller-client.ts';
+import { pingNode } from '../../core/quorum/ping-node.ts';
 import { rpcAddressOf } from '../../core/quorum/rpc-address.ts';
+import { LeadershipCheck } from '../../core/replica/leadership-check.ts';
 import { PeerContact } from '../../core/replica/peer-contact.ts';
 import type { Cycles, OpenNode } from './dependencies.ts';
+
+const leadershipPingTimeoutMs = 1_000;
 
 export interface ClusterLinks {
   readonly controller: ControllerClient;
   readonly peers: PeerClient;
   readonly lostPeers: LostPeers;
   readonly contact: PeerContact;
+  readonly leadership: LeadershipCheck;
   readonly producerIds: ProducerIds;
 }
 
@@ -64,10 +69,23 @@ export function createClusterLinks(
     onLost: () => log.warnRateLimited({}, 'no follower or voter responds: writes with acks=1 wait, or are retried elsewhere'),
     onRegained: (durationMs) => log.warnRateLimited({ durationMs: Math.round(durationMs) }, 'writes with acks=1 have resumed'),
   });
+  const leadership = new LeadershipCheck({
+    nodeId,
+    clusterId: clusterId(),
+    ping: async (id) => {
+      const address = addressOf(id);
+      const options = { clusterId: clusterId(), timeoutMs: leadershipPingTimeoutMs };
+      return address === undefined ? undefined : pingNode(rpc, address, options);
+    },
+    quorumQuietMs: () => core.quorum.quietMs,
+    appliedIndex: () => core.quorum.status.appliedIndex,
+    lifecycle,
+  });
   return {
     controller,
     peers,
     contact,
+    leadership,
     lostPeers: new LostPeers(clock, () => core.metadata.image),
     producerIds: new ProducerIds({ nodeId, controller, brokerEpoch }),
   };

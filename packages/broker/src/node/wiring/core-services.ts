@@ -69,6 +69,7 @@ export function createCoreServices(
     controller: links.controller,
     peers: links.peers,
     lostPeers: links.lostPeers,
+    leadership: links.leadership,
     producerIds: links.producerIds,
     lifecycle,
     replicas: replica.replicas,
