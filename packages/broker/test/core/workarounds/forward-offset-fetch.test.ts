@@ -32,6 +32,7 @@ function brokerOf(coordinator: Coordinator = 'current') {
     image: () => image,
     groups: { shardOf: () => ErrorCode.NOT_COORDINATOR },
     peers: { call },
+    leadership: { isNeeded: false },
     workarounds: { switches: new WorkaroundSwitches(() => []) },
   } as unknown as BrokerServices;
   return { broker, forwarded };
@@ -106,7 +107,8 @@ test("the coordinator applies a broker's requireStable, and says so for a 0.8.0 
     seen.push(requireStable);
     reply({ groupId: 'billing', topics: [], errorCode: ErrorCode.NONE });
   };
-  const broker = { groups: { shardOf: () => ({ offsetFetch }), now: () => ({}) } } as unknown as BrokerServices;
+  const groups = { shardOf: () => ({ offsetFetch }), now: () => ({}) };
+  const broker = { groups, leadership: { isNeeded: false } } as unknown as BrokerServices;
   assert.equal((await fetchOffsetsForBroker(broker, requestOf(null, true), 10)).isStable, true);
   assert.deepEqual(seen, [true]);
 });
